@@ -41,14 +41,14 @@ test("describe and readyBy follow the node from its creation to its cluster", as
 
 test("as an EventTarget, a node calls a listener once, or until it is removed", () => {
   const node = new VirtualCluster().createNode({ name: "a" });
-  const heard: string[] = [];
-  const always = ({ map }: { map: string }) => heard.push(`always ${map}`);
+  const received: string[] = [];
+  const always = ({ map }: { map: string }) => received.push(`always ${map}`);
   node.addEventListener("mapReady", always);
-  node.addEventListener("mapReady", () => heard.push("once"), { once: true });
+  node.addEventListener("mapReady", () => received.push("once"), { once: true });
   for (const map of ["x", "y"]) node.dispatchEvent({ type: "mapReady", map });
   node.removeEventListener("mapReady", always);
   node.dispatchEvent({ type: "mapReady", map: "z" });
-  expect(heard).toEqual(["always x", "once", "always y"]);
+  expect(received).toEqual(["always x", "once", "always y"]);
 });
 
 test("an exception in a reader of aggregates, rings or Serf's events is a trouble", async () => {

@@ -58,14 +58,14 @@ export class Rendezvous {
     this.#groups ??= groupsOf(this.candidates);
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
       let winner = 0;
-      let most = MIN_DRAW;
+      let max = MIN_DRAW;
       for (let i = 0; i < highs.length; i++) {
         const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
-        if (draw <= most) continue;
-        most = draw;
+        if (draw <= max) continue;
+        max = draw;
         winner = i;
       }
-      const next = { name: names[winner] as string, draw: most, weight };
+      const next = { name: names[winner] as string, draw: max, weight };
       if (best === undefined || isBefore(next, best)) best = next;
     }
     return best?.name;
@@ -83,13 +83,13 @@ export class Rendezvous {
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
       // Within a group, the drawn numbers alone determine the order. Only the best `count` members
       // of each group need the weighted comparison with other groups.
-      let least = MIN_DRAW - 1;
+      let min = MIN_DRAW - 1;
       const ofGroup: Ranked[] = [];
       for (let i = 0; i < names.length; i++) {
         const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
-        if (draw <= least) continue;
+        if (draw <= min) continue;
         insert(ofGroup, { name: names[i] as string, draw, weight }, count);
-        if (ofGroup.length === count) least = (ofGroup[count - 1] as Ranked).draw;
+        if (ofGroup.length === count) min = (ofGroup[count - 1] as Ranked).draw;
       }
       for (const ranked of ofGroup) insert(best, ranked, count);
     }

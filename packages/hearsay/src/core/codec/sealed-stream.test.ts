@@ -86,8 +86,8 @@ describe("a label alone", () => {
     const { dialer, acceptor } = pair(plainEnvelope("dc1"));
     const bytes = said(dialer, PING, PING);
     expect(toHex(bytes)).toBe(`f403646331${toHex(PING)}${toHex(PING)}`);
-    const heard = [...chunked(bytes, [1])].map((chunk) => acceptor.open(chunk));
-    expect(toHex(Buffer.concat(heard))).toBe(toHex(PING) + toHex(PING));
+    const received = [...chunked(bytes, [1])].map((chunk) => acceptor.open(chunk));
+    expect(toHex(Buffer.concat(received))).toBe(toHex(PING) + toHex(PING));
     expect(acceptor.seal(ACK)).toBe(ACK);
     expect(toHex(dialer.open(ACK))).toBe(toHex(ACK));
   });
@@ -123,8 +123,8 @@ describe("a message of memberlist's", () => {
       expect(parts.slice(0, -1).every((part) => part.length === 0)).toBe(true);
       const bytes = parts.at(-1) as Uint8Array;
       expect(toHex(bytes.subarray(0, 6))).toBe("f4036463310a");
-      const heard = [...chunked(bytes, [1])].map((chunk) => acceptor.open(chunk));
-      expect(toHex(Buffer.concat(heard))).toBe(toHex(PING));
+      const received = [...chunked(bytes, [1])].map((chunk) => acceptor.open(chunk));
+      expect(toHex(Buffer.concat(received))).toBe(toHex(PING));
       const answer = said(acceptor, ACK);
       expect(answer[0]).toBe(0x0a);
       expect(toHex(dialer.open(answer))).toBe(toHex(ACK));
@@ -206,8 +206,8 @@ describe("a stream of ours", () => {
     const { dialer, acceptor } = pair();
     const bytes = said(dialer, LINK, greeting);
     expect(toHex(bytes.subarray(0, 6))).toBe("f403646331e2");
-    const heard = [...chunked(bytes, [1])].map((chunk) => acceptor.open(chunk));
-    expect(toHex(Buffer.concat(heard))).toBe(toHex(LINK) + toHex(greeting));
+    const received = [...chunked(bytes, [1])].map((chunk) => acceptor.open(chunk));
+    expect(toHex(Buffer.concat(received))).toBe(toHex(LINK) + toHex(greeting));
     expect(toHex(dialer.open(said(acceptor, greeting, ACK)))).toBe(toHex(greeting) + toHex(ACK));
     expect(acceptor.open(dialer.finish())).toHaveLength(0);
     expect(() => acceptor.ended()).not.toThrow();
@@ -229,8 +229,8 @@ describe("a stream of ours", () => {
     const large = Uint8Array.from({ length: 2 * MAX_SEALED_PART_BYTES + 5 }, (_, i) => i);
     large[0] = 0xe1;
     const bytes = said(dialer, large);
-    const heard = [...chunked(bytes, [50_000])].map((chunk) => acceptor.open(chunk));
-    expect(Buffer.concat(heard).equals(large)).toBe(true);
+    const received = [...chunked(bytes, [50_000])].map((chunk) => acceptor.open(chunk));
+    expect(Buffer.concat(received).equals(large)).toBe(true);
     expect(frames(bytes)).toHaveLength(1 + 3);
   });
 

@@ -66,7 +66,7 @@ export class StreamReader {
         `${total} bytes of a stream are buffered, the limit is ${this.maxBytes}`,
       );
     }
-    this.makeRoom(chunk.length);
+    this.ensureCapacity(chunk.length);
     this.buffer.set(chunk, this.end);
     this.end += chunk.length;
   }
@@ -143,7 +143,7 @@ export class StreamReader {
     if (this.buffer.length > KEPT_BUFFER_BYTES) this.buffer = NO_BYTES;
   }
 
-  private makeRoom(count: number): void {
+  private ensureCapacity(count: number): void {
     if (this.end + count <= this.buffer.length) return;
     const { available } = this;
     const fits = available + count <= this.buffer.length;

@@ -261,11 +261,11 @@ export class StructField<T extends object> extends SlotField<T> {
 
 export class RecordField<T extends object> extends SlotField<T> {
   /** The number of fields that are always written. */
-  readonly #least: number;
+  readonly #minFields: number;
 
   constructor(type: string | undefined, declared: readonly Slot[], added = 0) {
     super(type, declared);
-    this.#least = declared.length - added;
+    this.#minFields = declared.length - added;
   }
 
   write(writer: Writer, value: T): void {
@@ -295,7 +295,7 @@ export class RecordField<T extends object> extends SlotField<T> {
    */
   #countOf(values: Values): number {
     let count = this.declared.length;
-    for (; count > this.#least; count--) {
+    for (; count > this.#minFields; count--) {
       const { property, field } = this.declared[count - 1] as Slot;
       if (!field.isEmpty(values[property])) break;
     }

@@ -120,12 +120,12 @@ test("a frame is read on in another reader, wherever it was cut", () => {
   const bodies = [Uint8Array.of(1, 2, 3), new Uint8Array(2000).fill(7)];
   const stream = new Uint8Array(bodies.flatMap((body) => [...frame(body)]));
   for (const cut of [1, 3, 4, 5, 7, 9, 11, 15, 1000, stream.length - 1]) {
-    const heard: Uint8Array[] = [];
-    const hear = (body: Uint8Array): boolean => heard.push(body.slice()) > 0;
+    const received: Uint8Array[] = [];
+    const hear = (body: Uint8Array): boolean => received.push(body.slice()) > 0;
     const [one, other] = [new FrameReader(4096), new FrameReader(4096)];
     one.push(stream.subarray(0, cut), hear);
     restoreState(other, structuredClone(saveState(one)));
     other.push(stream.subarray(cut), hear);
-    expect(heard).toEqual(bodies);
+    expect(received).toEqual(bodies);
   }
 });

@@ -35,7 +35,7 @@ function only(peer: PeerId): PeerSampler {
   return { size: 1, sample: () => [peer] };
 }
 
-function heard(hand: Hand, node: string): string[] {
+function received(hand: Hand, node: string): string[] {
   const events = hand.events.filter((row) => row.node === node).map((row) => row.event as ToyEvent);
   return events.map(({ what, from }) => `${what} ${from}`.trim());
 }
@@ -44,12 +44,14 @@ describe("a third tenant, by hand", () => {
   test("waves, asks, links and greets", () => {
     const { hand } = pair({ a: PERIOD_MS, b: 1_000_000 });
     hand.run(PERIOD_MS);
-    expect(heard(hand, "b")).toEqual(expect.arrayContaining(["wave a", "greeting a", "linkUp a"]));
-    expect(heard(hand, "a")).toEqual(
+    expect(received(hand, "b")).toEqual(
+      expect.arrayContaining(["wave a", "greeting a", "linkUp a"]),
+    );
+    expect(received(hand, "a")).toEqual(
       expect.arrayContaining(["waveBack b", "greeting b", "linkUp b", "answer"]),
     );
     hand.run(PERIOD_MS);
-    expect(heard(hand, "b")).toContain("whisper a");
+    expect(received(hand, "b")).toContain("whisper a");
   });
 
   test("two that dial each other at once end with one link", () => {
@@ -64,9 +66,9 @@ describe("a third tenant, by hand", () => {
       { name: "b", stats: b.stats() },
     ]) {
       expect(stats.links).toBe(1);
-      expect(heard(hand, name).filter((what) => what.startsWith("linkUp"))).toHaveLength(1);
-      expect(heard(hand, name).filter((what) => what.startsWith("linkDown"))).toHaveLength(0);
-      expect(heard(hand, name).some((what) => what.startsWith("whisper"))).toBe(true);
+      expect(received(hand, name).filter((what) => what.startsWith("linkUp"))).toHaveLength(1);
+      expect(received(hand, name).filter((what) => what.startsWith("linkDown"))).toHaveLength(0);
+      expect(received(hand, name).some((what) => what.startsWith("whisper"))).toBe(true);
     }
   });
 
@@ -80,14 +82,14 @@ describe("a third tenant, by hand", () => {
       hand.run(3 * PERIOD_MS);
       for (const node of [a, b]) {
         const { links } = node.stats();
-        const downs = heard(hand, node.name).filter((what) => what.startsWith("linkDown"));
+        const downs = received(hand, node.name).filter((what) => what.startsWith("linkDown"));
         expect({ seed, node: node.name, links, downs }).toEqual({
           seed,
           node: node.name,
           links: 1,
           downs: [],
         });
-        expect(heard(hand, node.name).some((what) => what.startsWith("whisper"))).toBe(true);
+        expect(received(hand, node.name).some((what) => what.startsWith("whisper"))).toBe(true);
       }
     }
   });
@@ -95,7 +97,7 @@ describe("a third tenant, by hand", () => {
   test("leaves no stream behind when its exchanges are over", () => {
     const { hand, a, b } = pair({ a: PERIOD_MS, b: 1_000_000 });
     hand.run(20 * PERIOD_MS);
-    expect(heard(hand, "a").filter((what) => what === "answer")).toHaveLength(20);
+    expect(received(hand, "a").filter((what) => what === "answer")).toHaveLength(20);
     expect(a.stats().streams).toBe(1);
     expect(b.stats().streams).toBe(1);
     expect(b.stats().drops).toEqual({});

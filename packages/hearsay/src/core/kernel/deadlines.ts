@@ -116,10 +116,10 @@ export class Deadlines<K> {
     for (;;) {
       const left = this.heap[2 * row.index + 1];
       const right = this.heap[2 * row.index + 2];
-      const least = left !== undefined && right !== undefined && before(right, left) ? right : left;
-      if (least === undefined || !before(least, row)) return;
-      const index = least.index;
-      this.place(least, row.index);
+      const min = left !== undefined && right !== undefined && before(right, left) ? right : left;
+      if (min === undefined || !before(min, row)) return;
+      const index = min.index;
+      this.place(min, row.index);
       this.place(row, index);
     }
   }

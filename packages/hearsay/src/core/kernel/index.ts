@@ -44,7 +44,7 @@ export * from "./throttle.ts";
 export * from "./time.ts";
 export { describeThrown } from "./thrown.ts";
 export type { Thrown } from "./thrown.ts";
-export { cutText } from "./cut-text.ts";
+export { truncateText } from "./truncate-text.ts";
 export { oneLine } from "./one-line.ts";
 export { shortenedValue } from "./shortened.ts";
 export * from "./waiting.ts";

@@ -250,14 +250,14 @@ function editDistance(a: string, b: string): number {
     const row = [i];
     for (let j = 1; j <= b.length; j++) {
       const change = a[i - 1] === b[j - 1] ? 0 : 1;
-      let least = Math.min(
+      let min = Math.min(
         (row[j - 1] as number) + 1,
         (last[j] as number) + 1,
         (last[j - 1] as number) + change,
       );
       const isSwap = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
-      if (isSwap) least = Math.min(least, (beforeLast[j - 2] as number) + 1);
-      row.push(least);
+      if (isSwap) min = Math.min(min, (beforeLast[j - 2] as number) + 1);
+      row.push(min);
     }
     beforeLast = last;
     last = row;

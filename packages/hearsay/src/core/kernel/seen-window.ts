@@ -164,7 +164,7 @@ export class SeenOrigins {
   see(origin: string, epoch: number, number: number, now: Instant): Sighting {
     const last = this.last;
     const known = last?.origin === origin ? last : this.others?.get(origin);
-    if (known === undefined && !this.makeRoom(now)) return "tooManyOrigins";
+    if (known === undefined && !this.ensureCapacity(now)) return "tooManyOrigins";
     const row = known ?? { origin, window: new SeenWindow(epoch), former: undefined, at: now };
     const window = windowOf(row, epoch);
     if (window === undefined) return "repeated";
@@ -191,7 +191,7 @@ export class SeenOrigins {
     this.last = row;
   }
 
-  private makeRoom(now: Instant): boolean {
+  private ensureCapacity(now: Instant): boolean {
     if (this.size < this.max) return true;
     const [leastRecent] = this.others?.values() ?? [];
     const silent = leastRecent ?? this.last;

@@ -2,7 +2,7 @@
  * Shortens the values in error messages, so that a huge name or key does not flood a log.
  * @module
  */
-import { cutText } from "./cut-text.ts";
+import { truncateText } from "./truncate-text.ts";
 
 /**
  * The maximum number of characters in a value that an error quotes in full. If a value is longer,
@@ -26,7 +26,7 @@ export function shortenedValue(value: string): string {
   if (typeof value !== "string" || value.length <= MAX_QUOTED_CHARS) return value;
   // Truncation may split a secret, which the agent's redaction would then not recognize. A final
   // word that contains a digit is therefore cut to 8 characters.
-  const start = cutText(value, MAX_QUOTED_CHARS / 2).replace(/[\w+/=-]+$/u, (word) =>
+  const start = truncateText(value, MAX_QUOTED_CHARS / 2).replace(/[\w+/=-]+$/u, (word) =>
     /\d/u.test(word) ? word.slice(0, 8) : word,
   );
   return `${start}…`;
@@ -38,5 +38,5 @@ export function shortened(message: string): string {
   const text = message.replaceAll(QUOTED, (_, value: string) => `"${shortenedValue(value)}"`);
   if (text.length <= MAX_ERROR_CHARS) return text;
   const kept = MAX_ERROR_CHARS / 8;
-  return `${cutText(text, kept)} … ${cutText(text.slice(-kept), kept)}`;
+  return `${truncateText(text, kept)} … ${truncateText(text.slice(-kept), kept)}`;
 }

@@ -15,9 +15,9 @@ export class Answers {
   #answers: boolean[] = [];
 
   /** Wraps a hook so that its answers are recorded. */
-  heard<A extends readonly unknown[]>(ask: Question<A>): Question<A>;
-  heard<A extends readonly unknown[]>(ask: Question<A> | undefined): Question<A> | undefined;
-  heard<A extends readonly unknown[]>(ask: Question<A> | undefined): Question<A> | undefined {
+  recording<A extends readonly unknown[]>(ask: Question<A>): Question<A>;
+  recording<A extends readonly unknown[]>(ask: Question<A> | undefined): Question<A> | undefined;
+  recording<A extends readonly unknown[]>(ask: Question<A> | undefined): Question<A> | undefined {
     if (ask === undefined) return undefined;
     return (...args) => {
       const answer = ask(...args);

@@ -37,15 +37,15 @@ function replicaOf(first: readonly number[]) {
 test("if nearly all ranges differ, one comparison repairs them, and splits few that it cannot send", () => {
   const all = Array.from({ length: 20_000 }, (_, i) => i);
   const pair = [0, 1].map((side) => replicaOf(all.filter((item) => item % 8 !== side)));
-  let mostCuts = 0;
+  let maxCuts = 0;
   let payload: Uint8Array | undefined = pair[0]!.ranges.begin("ranges", true, true, TURN);
   for (let step = 1; payload !== undefined; step++) {
     const { ranges, cuts } = pair[step % 2]!;
     payload = ranges.answer(payload.subarray(1), TURN);
-    mostCuts = Math.max(mostCuts, cuts.mock.calls.length);
+    maxCuts = Math.max(maxCuts, cuts.mock.calls.length);
     cuts.mockClear();
   }
   expect(pair.map(({ items }) => items.size)).toEqual([all.length, all.length]);
   // An answer has room for the parts of 8 ranges, and then for the sums of fewer than 16.
-  expect(mostCuts).toBeLessThanOrEqual((8 + 16) * 15);
+  expect(maxCuts).toBeLessThanOrEqual((8 + 16) * 15);
 });

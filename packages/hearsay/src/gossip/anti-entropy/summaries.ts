@@ -125,8 +125,8 @@ export class Summaries {
     }
     // With this many buckets, the checksums take as many bytes as the comparisons of one bucket.
     const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
-    const most = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
-    this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, context);
+    const max = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
+    this.#send(this.#sumsOf(shared, Math.min(best, max, MAX_BUCKETS)), peer, context);
   }
 
   /** Chooses a peer so that, per round, about one replica of each zone contacts another zone. */

@@ -46,7 +46,7 @@ export const FEW_ITEMS = 768;
 /**
  * The ranges must cover this many positions, because visiting items outside them is wasted work.
  */
-const LEAST_WIDTH = (15 / 16) * POSITIONS;
+const MIN_WIDTH = (15 / 16) * POSITIONS;
 
 export class TableCopy {
   static {
@@ -72,7 +72,7 @@ export class TableCopy {
       end = list.last + 1;
       listed += (list.versions?.length ?? 0) / LISTED_VERSION_BYTES;
     }
-    if (end - from < LEAST_WIDTH || listed > FEW_ITEMS) return undefined;
+    if (end - from < MIN_WIDTH || listed > FEW_ITEMS) return undefined;
     return new TableCopy({ from, last: end - 1 }, lists, items);
   }
 

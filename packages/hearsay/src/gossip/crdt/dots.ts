@@ -179,22 +179,22 @@ export class DotSet {
     this.#lists.delete(replica);
   }
 
-  /** Drops the least recently renewed replicas, except `kept`, until at most `most` remain. */
-  dropOldest(most: number, kept: string): void {
-    if (this.#lists.size <= most) return;
+  /** Drops the least recently renewed replicas, except `kept`, until at most `max` remain. */
+  dropOldest(max: number, kept: string): void {
+    if (this.#lists.size <= max) return;
     for (const replica of this.#lists.keys()) {
-      if (this.#lists.size <= most) return;
+      if (this.#lists.size <= max) return;
       if (replica !== kept) this.drop(replica);
     }
   }
 
   /**
-   * Reduces the least recently renewed replicas to their first and last range, until at most `most`
+   * Reduces the least recently renewed replicas to their first and last range, until at most `max`
    * ranges remain.
    */
-  dropRuns(most: number): void {
+  dropRuns(max: number): void {
     for (const [replica, { runs }] of this.#lists) {
-      if (this.#runCount <= most) return;
+      if (this.#runCount <= max) return;
       if (runs.length > 4) this.#put(replica, [...runs.slice(0, 2), ...runs.slice(-2)]);
     }
   }

@@ -31,10 +31,10 @@ describe("the hybrid logical clock", () => {
           const clock = clocks[who] as HybridClock;
           const wall = time + (skew[who] as number);
           fastest = Math.max(fastest, wall);
-          const heard = (clocks[from] as HybridClock).last;
-          if (hears) expect(clock.observe(heard, wall)).toBe(true);
+          const received = (clocks[from] as HybridClock).last;
+          if (hears) expect(clock.observe(received, wall)).toBe(true);
           const stamp = clock.tick(wall);
-          if (hears) expect(stamp).toBeGreaterThan(heard);
+          if (hears) expect(stamp).toBeGreaterThan(received);
           expect(stamp).toBeLessThanOrEqual(stampOf(fastest) + transcript.length);
           expect(stampMs(stamp)).toBeGreaterThanOrEqual(wall);
         }

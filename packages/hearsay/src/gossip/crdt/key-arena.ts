@@ -163,8 +163,8 @@ export function commonLengthAt(bytes: Uint8Array, start: number, text: string): 
   return i;
 }
 
-export function keyAt(bytes: Uint8Array, start: number, most: number = 0xffff): string {
-  const length = Math.min(most, keyLengthAt(bytes, start));
+export function keyAt(bytes: Uint8Array, start: number, max: number = 0xffff): string {
+  const length = Math.min(max, keyLengthAt(bytes, start));
   const codes = SCRATCH_CODES[length] ?? [];
   for (let i = 0; i < length; i++) codes[i] = codeAt(bytes, start, i);
   return String.fromCharCode.apply(undefined, codes);

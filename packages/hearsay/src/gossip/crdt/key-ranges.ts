@@ -74,9 +74,9 @@ export class KeyRanges {
 
   /**
    * Returns the slots of all keys with the prefix, and possibly of a few other keys. Returns
-   * `undefined` if there are more than `most` slots.
+   * `undefined` if there are more than `max` slots.
    */
-  near(prefix: string, most: number): number[] | undefined {
+  near(prefix: string, max: number): number[] | undefined {
     const found: number[] = [];
     let at = this.#find(prefix);
     do {
@@ -87,7 +87,7 @@ export class KeyRanges {
         const code = entries[i] as number;
         if (code >= low && code <= high) found.push(entries[i + 1] as number);
       }
-      if (found.length > most) return undefined;
+      if (found.length > max) return undefined;
     } while (this.#bounds[at]?.startsWith(prefix) === true);
     return found;
   }

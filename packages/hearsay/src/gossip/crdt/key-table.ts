@@ -307,8 +307,8 @@ export class KeyTable {
    */
   private search(prefix: string): number[] | undefined {
     if (prefix === "" || this.size < LEAF_KEYS) return undefined;
-    const most = LEAF_KEYS + this.size / SCAN_FACTOR;
-    const near = (this.aids?.ranges ?? this.createRanges()).near(prefix, most);
+    const max = LEAF_KEYS + this.size / SCAN_FACTOR;
+    const near = (this.aids?.ranges ?? this.createRanges()).near(prefix, max);
     return near
       ?.filter((slot) => this.hasPrefix(slot, prefix))
       .sort((a, b) => this.serialOf(a) - this.serialOf(b));

@@ -19,7 +19,7 @@ test.each([1, 2, 3])("a list of many blocks agrees with an array of flags, seed 
   const flags = new Uint8Array(NUMBERS);
   flags[NUMBERS / 2] = 1;
   let list = new RunList(runsIn(flags));
-  let mostRuns = 0;
+  let maxRuns = 0;
   for (let i = 1; i <= 30_000; i++) {
     const first = rng.below(NUMBERS);
     // A long run covers several blocks.
@@ -30,10 +30,10 @@ test.each([1, 2, 3])("a list of many blocks agrees with an array of flags, seed 
     const runs = runsIn(flags);
     expect([list.runs, list.count, list.highest]).toEqual([runs, runs.length / 2, runs.at(-1)]);
     expect(flags.findIndex((flag, number) => list.has(number) !== (flag === 1))).toBe(-1);
-    mostRuns = Math.max(mostRuns, list.count);
+    maxRuns = Math.max(maxRuns, list.count);
     if (i % 7000 === 0) list = new RunList(runs);
   }
-  expect(mostRuns).toBeGreaterThan(3000);
+  expect(maxRuns).toBeGreaterThan(3000);
   list.add(0, NUMBERS);
   expect([list.runs, list.count]).toEqual([[0, NUMBERS], 1]);
 });

@@ -62,18 +62,18 @@ describe("a snapshot", () => {
   test("that is cut off anywhere says so, and tells of nothing that it has lost", () => {
     const map = mapOf(600);
     const whole = bytesOf(map);
-    let most = 0;
+    let max = 0;
     for (let end = 0; end < whole.length; end += sized(397, 97)) {
       const { saved, damage } = readSnapshot(whole.subarray(0, end), FORM);
       expect(damage).toBeDefined();
       const part = new LWWMap({ replica: "bob", value: text, clock: new HybridClock() });
       part.restore(saved);
-      most = Math.max(most, part.size);
+      max = Math.max(max, part.size);
       // What it has not read it has not seen: the others bring it again.
       part.merge(map.delta(part.context()), 10_000);
       expect([...part.entries()].toSorted()).toEqual([...map.entries()].toSorted());
     }
-    expect(most).toBeGreaterThan(500);
+    expect(max).toBeGreaterThan(500);
   });
 
   test("in which any byte has changed says so", () => {

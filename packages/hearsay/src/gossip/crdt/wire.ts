@@ -230,24 +230,24 @@ function rowOf<V>(wireRow: WireRow<V, unknown>, replica: string): Row<V> {
 }
 
 function gapAt(runs: readonly number[], i: number): number {
-  return (runs[i] as number) - leastAt(runs, i);
+  return (runs[i] as number) - minAt(runs, i);
 }
 
 /**
  * Returns the least valid value of `runs[i]`. A range cannot end before it begins, and at least one
  * number separates it from the previous range.
  */
-function leastAt(runs: readonly number[], i: number): number {
+function minAt(runs: readonly number[], i: number): number {
   return i === 0 ? 1 : (runs[i - 1] as number) + (i % 2 === 0 ? 2 : 0);
 }
 
 /** @throws DecodeError */
-function readRuns(reader: Reader, most: number): number[] {
-  const count = readArrayHeader(reader, most);
+function readRuns(reader: Reader, max: number): number[] {
+  const count = readArrayHeader(reader, max);
   if (count % 2 === 1) throw new DecodeError("malformed", "a range of sequence numbers has no end");
   const runs: number[] = [];
   for (let i = 0; i < count; i++) {
-    const number = leastAt(runs, i) + COUNT.read(reader);
+    const number = minAt(runs, i) + COUNT.read(reader);
     if (number >= Number.MAX_SAFE_INTEGER)
       throw new DecodeError("outOfRange", "a range of sequence numbers exceeds the safe integers");
     runs.push(number);

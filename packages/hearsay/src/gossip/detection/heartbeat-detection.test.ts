@@ -190,7 +190,7 @@ test("a table larger than a packet goes in several, and of too many others go in
   const names = Array.from({ length: 100 }, (_, i) => `member-${i}`);
   const bench = new Bench(names, { packetBytes: 512, maxPackets: 2 });
   bench.heartbeats(...names.map((name) => [name, EPOCH] as const));
-  const told = new Set<string>();
+  const reported = new Set<string>();
   for (let round = 1; round <= 5; round++) {
     const sent = bench.runTo(1000 * round).flatMap((effect) => {
       return effect.type === "send" ? [effect.message] : [];
@@ -201,10 +201,10 @@ test("a table larger than a packet goes in several, and of too many others go in
       expect(type.sizeOf(message)).toBeLessThanOrEqual(512);
       if (message.type !== "heartbeats") continue;
       expect(message.entries[0]?.name).toBe("self");
-      for (const { name } of message.entries) told.add(name);
+      for (const { name } of message.entries) reported.add(name);
     }
   }
-  expect(told.size).toBe(101);
+  expect(reported.size).toBe(101);
 });
 
 test("who has left is forgotten at once, who failed when T_cleanup is over, and nobody holds their peers", () => {

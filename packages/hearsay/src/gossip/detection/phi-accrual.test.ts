@@ -107,11 +107,11 @@ test.each(["normal", "exponential"] as const)(
     const detector = new PhiDetector({ model });
     detector.watch("a", at(0));
     for (let i = 1; i <= 1000; i++) detector.heard("a", at(1000 * i));
-    const patience = (from: number): number =>
+    const timeout = (from: number): number =>
       crossing((ms) => detector.level("a", at(from + ms)), detector.limit);
-    const before = patience(1_000_000);
+    const before = timeout(1_000_000);
     detector.heard("a", at(4_600_000));
-    expect(patience(4_600_000) / before).toBeLessThan(1.05);
+    expect(timeout(4_600_000) / before).toBeLessThan(1.05);
   },
 );
 

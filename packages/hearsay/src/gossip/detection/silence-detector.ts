@@ -40,7 +40,7 @@ export interface SilenceDetector {
  */
 export class TimeoutDetector implements SilenceDetector {
   readonly limit: number;
-  private readonly heardAt = new Map<string, Instant>();
+  private readonly receivedAt = new Map<string, Instant>();
 
   /** @param failMs The silence in milliseconds after which a member counts as dead (T_fail). */
   constructor(failMs: number) {
@@ -48,20 +48,20 @@ export class TimeoutDetector implements SilenceDetector {
   }
 
   watch(name: string, now: Instant): void {
-    this.heardAt.set(name, now);
+    this.receivedAt.set(name, now);
   }
 
   heard(name: string, now: Instant): void {
-    if (this.heardAt.has(name)) this.heardAt.set(name, now);
+    if (this.receivedAt.has(name)) this.receivedAt.set(name, now);
   }
 
   /** Stops watching a member. */
   forget(name: string): void {
-    this.heardAt.delete(name);
+    this.receivedAt.delete(name);
   }
 
   level(name: string, now: Instant): number {
-    return Math.max(0, now - (this.heardAt.get(name) ?? now));
+    return Math.max(0, now - (this.receivedAt.get(name) ?? now));
   }
 
   /** Returns the state as plain data. */

@@ -190,8 +190,8 @@ export class ZoneBias {
     const zones = members.map((peer) => this.#zoneOf(peer));
     const counts = new Map<number, number>();
     for (const zone of zones) counts.set(zone, (counts.get(zone) ?? 0) + 1);
-    const most = Math.max(...counts.values());
-    const crowded = members.filter((_, i) => counts.get(zones[i] as number) === most);
+    const max = Math.max(...counts.values());
+    const crowded = members.filter((_, i) => counts.get(zones[i] as number) === max);
     return anyOf(crowded, rng);
   }
 

@@ -499,12 +499,12 @@ test("a machine that is written out and read back goes on as if nothing had been
     const transcript = (bench: Bench, isReborn: boolean): unknown[] => {
       bench.join("abcdef");
       return Array.from({ length: 30 }, (_, i) => {
-        const told: unknown[] = [];
+        const reported: unknown[] = [];
         const { to, request: sent } = bench.cycle();
         if (isReborn) bench.rebirth();
-        told.push(to, sent);
+        reported.push(to, sent);
         const fresh = LETTERS.slice(i % 20, (i % 20) + 3);
-        told.push(bench.hears("x", request(aged(fresh, i % 3))));
+        reported.push(bench.hears("x", request(aged(fresh, i % 3))));
         if (isReborn) bench.rebirth();
         const reply = {
           type: "sampleReply",
@@ -514,7 +514,7 @@ test("a machine that is written out and read back goes on as if nothing had been
         if (i % 3 > 0) bench.hears(to, reply);
         bench.at(bench.now + TIMEOUT_MS);
         if (isReborn) bench.rebirth();
-        return [...told, bench.view, bench.machine.deadline];
+        return [...reported, bench.view, bench.machine.deadline];
       });
     };
     expect(transcript(other, true)).toEqual(transcript(one, false));

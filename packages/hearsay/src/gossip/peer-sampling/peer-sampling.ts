@@ -394,9 +394,9 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
  * Returns the leading entries that fit into a packet. Short names always fit, and are not measured.
  */
 function fitting(entries: AgedEntry[]): AgedEntry[] {
-  let most = 0;
-  for (const { name } of entries) most += UTF8_BYTES * name.length + ENTRY_BYTES;
-  if (most <= MAX_ENTRIES_BYTES) return entries;
+  let max = 0;
+  for (const { name } of entries) max += UTF8_BYTES * name.length + ENTRY_BYTES;
+  if (max <= MAX_ENTRIES_BYTES) return entries;
   let bytes = 0;
   const end = entries.findIndex((entry) => {
     bytes += AGED_ENTRY.sizeOf(entry);

@@ -200,8 +200,8 @@ export function differencesTo(question: Compare, { log, pageBytes }: RepairState
     // The remaining range must be smaller than the requested range, unless an earlier range has
     // filled the page.
     const isFirst = unlisted === rows.items.length;
-    const least = (own[0] as Progress).position + (isFirst ? 1 : 0);
-    const rest = { from: Math.max((own[unlisted] as Progress).position, least), to };
+    const min = (own[0] as Progress).position + (isFirst ? 1 : 0);
+    const rest = { from: Math.max((own[unlisted] as Progress).position, min), to };
     parts.push(tallyOf(within(own, rest), rest.from, to));
   }
   return { type: "differences", ticket: question.ticket, parts, rows: rows.items };

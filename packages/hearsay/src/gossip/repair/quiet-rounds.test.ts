@@ -3,9 +3,9 @@ import type { Instant } from "../../core/kernel/index.ts";
 import { QuietRounds } from "./quiet-rounds.ts";
 
 /** The seconds in this range at which a round takes place, if one is due in each second. */
-function roundsIn(rounds: QuietRounds, from: number, to: number, leastPauseMs = 0): number[] {
+function roundsIn(rounds: QuietRounds, from: number, to: number, minPauseMs = 0): number[] {
   const seconds = Array.from({ length: to - from + 1 }, (_, i) => from + i);
-  return seconds.filter((second) => rounds.begins((1000 * second) as Instant, leastPauseMs));
+  return seconds.filter((second) => rounds.begins((1000 * second) as Instant, minPauseMs));
 }
 
 test("after 8 s without a change, the pause doubles up to 20 s, and a change restores every round", () => {

@@ -28,9 +28,9 @@ export class QuietRounds {
   }
 
   /** Returns whether the round that is due should run, or false if it is skipped. */
-  begins(now: Instant, leastPauseMs = 0): boolean {
+  begins(now: Instant, minPauseMs = 0): boolean {
     const pauseMs = Math.min(this.roundAt - this.changedAt - ALERT_MS, LONGEST_PAUSE_MS);
-    if (now - this.roundAt < Math.max(pauseMs, leastPauseMs)) return false;
+    if (now - this.roundAt < Math.max(pauseMs, minPauseMs)) return false;
     this.roundAt = now;
     return true;
   }

@@ -20,9 +20,9 @@ function logOf(numbers: readonly number[], maxCount = 1000, maxBytes = 1 << 20):
   return log;
 }
 
-function delta(log: RecentLog, theirs: LogDigest, most = Infinity): string {
+function delta(log: RecentLog, theirs: LogDigest, max = Infinity): string {
   const given: Kept[] = [];
-  const all = log.delta(theirs, START, (kept) => given.length < most && given.push(kept) > 0);
+  const all = log.delta(theirs, START, (kept) => given.length < max && given.push(kept) > 0);
   const names = given.map(({ origin, number }) => `${origin}${number}`);
   return [...names, ...(all ? [] : ["…"])].join(" ");
 }

@@ -95,8 +95,10 @@ class Bench {
 function summary(message: RumorMessage): string {
   switch (message.type) {
     case "rumors": {
-      const told = message.rumors.map(({ origin, number, hops }) => `${origin}${number}/${hops}`);
-      return [message.asks ? "ask" : "tell", ...told].join(" ");
+      const reported = message.rumors.map(
+        ({ origin, number, hops }) => `${origin}${number}/${hops}`,
+      );
+      return [message.asks ? "ask" : "tell", ...reported].join(" ");
     }
     case "feedback": {
       const names = Object.keys(VERDICT);
@@ -189,7 +191,7 @@ describe("push", () => {
 
 describe("interest", () => {
   /** The number of cycles in which a rumor is sent, if every contact returns this feedback. */
-  function told(config: Partial<RumorConfig>, ...verdicts: (keyof typeof VERDICT)[]): number {
+  function reported(config: Partial<RumorConfig>, ...verdicts: (keyof typeof VERDICT)[]): number {
     const bench = new Bench(config);
     bench.publish("x");
     for (let cycle = 1; cycle < 50; cycle++) {
@@ -202,27 +204,27 @@ describe("interest", () => {
   }
 
   test("ends with the kth contact in vain", () => {
-    expect([1, 2, 3].map((k) => told({ k }, "needless"))).toEqual([1, 2, 3]);
+    expect([1, 2, 3].map((k) => reported({ k }, "needless"))).toEqual([1, 2, 3]);
   });
 
   test("begins anew with a useful contact, unless told otherwise", () => {
     const verdicts = ["needless", "needed", "needless"] as const;
-    expect(told({ k: 2 }, ...verdicts)).toBe(4);
-    expect(told({ k: 2, resetOnNeed: false }, ...verdicts)).toBe(3);
+    expect(reported({ k: 2 }, ...verdicts)).toBe(4);
+    expect(reported({ k: 2, resetOnNeed: false }, ...verdicts)).toBe(3);
   });
 
   test("is not lost where nobody answers, nor while all need it", () => {
-    expect(told({ k: 1 })).toBe(Infinity);
-    expect(told({ k: 1 }, "needed")).toBe(Infinity);
+    expect(reported({ k: 1 })).toBe(Infinity);
+    expect(reported({ k: 1 }, "needed")).toBe(Infinity);
   });
 
   test("ends after k contacts of any kind when it is blind", () => {
-    expect(told({ k: 3, response: "blind" }, "needed")).toBe(3);
+    expect(reported({ k: 3, response: "blind" }, "needed")).toBe(3);
   });
 
   test("ends by chance with a coin", () => {
-    expect(told({ k: 1, interest: "coin" }, "needless")).toBe(1);
-    const lives = [2, 3, 4, 5].map((k) => told({ k, interest: "coin" }, "needless"));
+    expect(reported({ k: 1, interest: "coin" }, "needless")).toBe(1);
+    const lives = [2, 3, 4, 5].map((k) => reported({ k, interest: "coin" }, "needless"));
     expect(lives.every((life) => life >= 1 && life < 40)).toBe(true);
   });
 
@@ -251,18 +253,18 @@ describe("interest", () => {
     expect(bench.at(200)).toEqual([]);
     expect(bench.machine.deadline).toBe(Infinity);
     expect(bench.machine.hasSeen({ origin: "self", epoch: 1, number: 1 })).toBe(true);
-    const heard = tell(rumor(1, { origin: "self" }));
-    expect(bench.hears("b", heard)).toEqual(["drop repeated", "b: needless 1"]);
+    const received = tell(rumor(1, { origin: "self" }));
+    expect(bench.hears("b", received)).toEqual(["drop repeated", "b: needless 1"]);
     expect(bench.at(300)).toEqual([]);
   });
 
   test("ends by expiry after a time, so many pushes, or so many rounds", () => {
     const k = Infinity;
-    expect(told({ k }, "needless")).toBe(Infinity);
-    expect(told({ k, expiry: { afterRounds: 4 } }, "needed")).toBe(4);
-    expect(told({ k, expiry: { afterPushes: 6 }, fanout: 2 }, "needed")).toBe(3);
-    expect(told({ k, expiry: { afterMs: 501 } }, "needed")).toBe(5);
-    expect(told({ k: 2, expiry: { afterRounds: 4 } }, "needless")).toBe(2);
+    expect(reported({ k }, "needless")).toBe(Infinity);
+    expect(reported({ k, expiry: { afterRounds: 4 } }, "needed")).toBe(4);
+    expect(reported({ k, expiry: { afterPushes: 6 }, fanout: 2 }, "needed")).toBe(3);
+    expect(reported({ k, expiry: { afterMs: 501 } }, "needed")).toBe(5);
+    expect(reported({ k: 2, expiry: { afterRounds: 4 } }, "needless")).toBe(2);
   });
 });
 

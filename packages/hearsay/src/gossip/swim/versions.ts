@@ -32,8 +32,8 @@ export interface ApplicationVersions {
 
 /** Returns whether the application protocol on top of memberlist is Serf's. */
 export function areSerfs(application: ApplicationVersions | undefined): boolean {
-  const [, , , least, most] = OWN_VERSIONS;
-  return application === undefined || (application.least === least && application.most === most);
+  const [, , , min, max] = OWN_VERSIONS;
+  return application === undefined || (application.least === min && application.most === max);
 }
 
 /** The latest version of memberlist's protocol: its `ProtocolVersionMax`. */
@@ -50,9 +50,9 @@ export function ownVersions(
 ): Uint8Array {
   checkInteger("protocol", protocol, 1, LATEST_PROTOCOL);
   if (protocol < LATEST_PROTOCOL) {
-    const [least = 1, , current = 1] = OWN_VERSIONS;
+    const [min = 1, , current = 1] = OWN_VERSIONS;
     const own = ownVersions(application).subarray(APPLICATION);
-    return Uint8Array.of(least, protocol, Math.min(current, protocol), ...own);
+    return Uint8Array.of(min, protocol, Math.min(current, protocol), ...own);
   }
   if (application === undefined) return OWN_VERSIONS;
   const { least, most, current } = application;
@@ -79,10 +79,10 @@ const KNOWS_CHECKSUMS = 5;
  * every peer that learns of the member would refuse all further state exchanges.
  */
 export function areValidVersions(versions: Uint8Array): boolean {
-  const least = versions[MIN];
-  const most = versions[MAX];
-  if (least === undefined || most === undefined || versions.length !== VERSION_BYTES) return false;
-  return least > 0 && most > 0 && least <= most;
+  const min = versions[MIN];
+  const max = versions[MAX];
+  if (min === undefined || max === undefined || versions.length !== VERSION_BYTES) return false;
+  return min > 0 && max > 0 && min <= max;
 }
 
 /** Returns `OWN_VERSIONS` for an equal vector, so that rows share one array. */
@@ -118,16 +118,16 @@ export interface VersionedMember {
  */
 export function incompatibleNode(nodes: readonly VersionedMember[]): string | undefined {
   for (const first of [0, APPLICATION]) {
-    let least = 0;
-    let most = 0xff;
+    let min = 0;
+    let max = 0xff;
     for (const { isAlive, versions } of nodes) {
       if (!isAlive || versions.length === 0) continue;
-      least = Math.max(least, versions[first + MIN] ?? 0);
-      most = Math.min(most, versions[first + MAX] ?? 0);
+      min = Math.max(min, versions[first + MIN] ?? 0);
+      max = Math.min(max, versions[first + MAX] ?? 0);
     }
     for (const { name, versions } of nodes) {
       const current = versions[first + CURRENT] ?? 0;
-      if (current < least || current > most) return name;
+      if (current < min || current > max) return name;
     }
   }
   return undefined;

@@ -53,8 +53,8 @@ test("every struct of a stream has an example, and it is one", () => {
 });
 
 test("the limits of a packet on the page are the defaults", () => {
-  const { depth, messages: most, inflatedBytes } = codec.DEFAULT_LAYER_LIMITS;
+  const { depth, messages: max, inflatedBytes } = codec.DEFAULT_LAYER_LIMITS;
   expect(page).toContain(
-    `One packet may have ${depth} nested compounds and compressions, ${most} messages, and ${inflatedBytes / 1024} KiB after decompression`,
+    `One packet may have ${depth} nested compounds and compressions, ${max} messages, and ${inflatedBytes / 1024} KiB after decompression`,
   );
 });

@@ -279,8 +279,8 @@ function checkSealedStream(vector: SealedVector, chunkBytes: number): void {
   const layer = (isReply ? decoded : decoded.inner) as SealedLayer;
   const rule = labelRule(isReply ? aadLabel : (decoded.label as string));
   const reader = new StreamEnvelope(rule, sealing([testKey(9), encryptKeyBase64]));
-  const heard = reader.begin(isReply ? "dialer" : "acceptor");
-  const opened = [...chunked(fromHex(hex), [chunkBytes])].map((chunk) => heard.open(chunk));
+  const received = reader.begin(isReply ? "dialer" : "acceptor");
+  const opened = [...chunked(fromHex(hex), [chunkBytes])].map((chunk) => received.open(chunk));
   const plain = new Uint8Array(Buffer.concat(opened));
   expect(toHex(plain)).toBe(layer.plaintextHex);
   const inside = layer.inner as Decoded;

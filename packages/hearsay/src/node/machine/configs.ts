@@ -13,7 +13,7 @@ import { resolveMembershipConfig } from "../../gossip/swim/index.ts";
 import type { MembershipConfig } from "../../gossip/swim/index.ts";
 import { resolveMessagingConfig } from "../../gossip/messaging/index.ts";
 import {
-  LEAST_PACKET_BYTES,
+  MIN_PACKET_BYTES,
   resolveStateConfig,
   STATE_DEFAULTS,
 } from "../../gossip/scuttlebutt/protocol/index.ts";
@@ -61,6 +61,6 @@ export function configsOf(blueprint: Omit<Blueprint, keyof Boot>): Configs {
 
 function stateConfig(options: Partial<StateConfig>, datagramBytes: number): StateConfig {
   const { budgetBytes = STATE_DEFAULTS.budgetBytes } = options;
-  const packetBytes = Math.max(LEAST_PACKET_BYTES, Math.min(datagramBytes, budgetBytes));
+  const packetBytes = Math.max(MIN_PACKET_BYTES, Math.min(datagramBytes, budgetBytes));
   return resolveStateConfig({ packetBytes, ...options });
 }

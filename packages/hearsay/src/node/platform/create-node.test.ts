@@ -127,15 +127,15 @@ describe("a cluster of two", () => {
     const b = await start("b");
     await b.join(a.address);
     await expect.poll(() => states(a)).toContain("b alive");
-    const heard: string[] = [];
+    const received: string[] = [];
     a.on("message", ({ from, carrier, payload }) => {
-      heard.push(`${carrier} ${from} ${payload.length}`);
+      received.push(`${carrier} ${from} ${payload.length}`);
     });
     await b.send("a", bytes("hello"));
     await b.send("a", new Uint8Array(500_000), { reliable: true });
     b.broadcast(bytes("all"));
     await expect
-      .poll(() => [...heard].sort())
+      .poll(() => [...received].sort())
       .toEqual(["broadcast b 3", "datagram b 5", "stream b 500000"]);
   });
 });
@@ -150,10 +150,10 @@ test.skipIf(!hasIpv6)("a cluster forms, talks and parts over IPv6", async () => 
   const b = await start("b", { bind: "[::1]:0", seeds: [a.address] });
   expect(a.address).toMatch(/^\[::1\]:\d+$/);
   await expect.poll(() => states(a)).toEqual(["a alive", "b alive"]);
-  const heard = next(b, "message");
+  const received = next(b, "message");
   await expect.poll(() => states(b)).toEqual(["a alive", "b alive"]);
   await a.send("b", bytes("hello"), { reliable: true });
-  expect(await heard).toMatchObject({ from: "a", carrier: "stream" });
+  expect(await received).toMatchObject({ from: "a", carrier: "stream" });
   const left = next(a, "leave");
   await b.leave();
   expect((await left).member).toMatchObject({ name: "b", address: b.address });
@@ -189,7 +189,7 @@ test("the largest broadcast fits into an encrypted packet, too", async () => {
   const a = await start("a", { encryption, label: "east" });
   const b = await start("b", { encryption, label: "east" });
   await b.join(a.address);
-  const heard = next(a, "message");
+  const received = next(a, "message");
   let size = 1400;
   for (; size > 0; size--) {
     try {
@@ -200,7 +200,7 @@ test("the largest broadcast fits into an encrypted packet, too", async () => {
     }
   }
   expect(size).toBeGreaterThan(1200);
-  expect((await heard).payload).toHaveLength(size);
+  expect((await received).payload).toHaveLength(size);
 });
 
 describe("events", () => {

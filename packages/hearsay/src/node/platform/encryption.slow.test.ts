@@ -46,14 +46,14 @@ describe("two nodes with the same key", () => {
     const b = await start("b", { encryption, label: "dc1", compression: true });
     await b.join(a.address);
     expect(b.member("a")?.tags.get("role")).toBe("db");
-    const heard: string[] = [];
-    a.on("message", ({ payload }) => heard.push(new TextDecoder().decode(payload)));
+    const received: string[] = [];
+    a.on("message", ({ payload }) => received.push(new TextDecoder().decode(payload)));
     await b.send("a", bytes("by datagram"));
     await b.send("a", bytes("by stream"), { reliable: true });
     // More than one frame, and more than a TCP segment.
     await b.send("a", new Uint8Array(300_000).fill(65), { reliable: true });
-    await expect.poll(() => heard.length).toBe(3);
-    expect(heard.map((text) => text.slice(0, 11)).toSorted()).toEqual([
+    await expect.poll(() => received.length).toBe(3);
+    expect(received.map((text) => text.slice(0, 11)).toSorted()).toEqual([
       "AAAAAAAAAAA",
       "by datagram",
       "by stream",

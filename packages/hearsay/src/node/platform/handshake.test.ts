@@ -57,11 +57,11 @@ async function start(name: string, options: Partial<NodeOptions> = {}, hasHandsh
 async function talk(from: HearsayNode, to: HearsayNode): Promise<void> {
   await expect.poll(() => from.member(to.name)).toBeDefined();
   expect(await from.requestTo(to.name, "name")).toBe(to.name);
-  const heard = new Promise((resolve) =>
+  const received = new Promise((resolve) =>
     to.once("message", ({ payload }) => resolve(payload.length)),
   );
   await from.send(to.name, new Uint8Array(200_000), { reliable: true });
-  expect(await heard).toBe(200_000);
+  expect(await received).toBe(200_000);
   expect(await from.seenBy(to.name)).toContain(to.name);
 }
 

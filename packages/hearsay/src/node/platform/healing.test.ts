@@ -46,11 +46,11 @@ test("a node that died, was forgotten and comes back knowing nobody is fetched, 
     const again = await cluster.restart("b");
     for (const node of [again, a])
       await soon(() => expect(states(node)).toEqual(["a alive", "b alive"]));
-    const told = a.explainInWords("b").join("\n");
-    expect(told).toMatch(
+    const reported = a.explainInWords("b").join("\n");
+    expect(reported).toMatch(
       /this node suspected b: no answer to probe \d+ within 0\.1 s, nor over TCP/,
     );
-    expect(told).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
+    expect(reported).toMatch(/b was marked dead: suspected by a, not refuted within 0\.2 s/);
     expect(a.explain("nobody")).toBeUndefined();
     expect(a.explainInWords("nobody")).toEqual([]);
   });

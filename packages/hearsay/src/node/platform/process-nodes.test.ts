@@ -189,9 +189,9 @@ test("a node that has not asked for a port takes a free one if the usual one is 
   const second = kept(newNode({ ...options, secret: false }, { ...ports, transport }));
   await second.start();
   expect(tried).toEqual([DEFAULT_PORT, 0]);
-  const heard: string[] = [];
-  first.on("message", ({ from }) => heard.push(from));
+  const received: string[] = [];
+  first.on("message", ({ from }) => received.push(from));
   await second.join(first.address);
   await second.send("first", Uint8Array.of(1));
-  await expect.poll(() => heard).toEqual(["second"]);
+  await expect.poll(() => received).toEqual(["second"]);
 });

@@ -38,8 +38,8 @@ describe("node.state", () => {
   test("is read by all, watched, and dies with its member", async () => {
     const made = await cluster(5);
     const [a, b, c] = made as [HearsayNode, HearsayNode, HearsayNode];
-    const heard: StateChange<unknown>[] = [];
-    const off = c.state.watch((change) => heard.push(change), { member: "n0" });
+    const received: StateChange<unknown>[] = [];
+    const off = c.state.watch((change) => received.push(change), { member: "n0" });
     const read: string[] = [];
     const reading = (async () => {
       for await (const change of b.state.changes({ key: "zone" })) read.push(change.type);
@@ -61,8 +61,8 @@ describe("node.state", () => {
     expect(c.state.members()).toMatchObject([{ member: "n0", keys: 1 }]);
     await a.stop();
     await vi.waitFor(() => expect(b.state.of("n0").size).toBe(0));
-    await vi.waitFor(() => expect(heard.at(-1)).toMatchObject({ reason: "memberGone" }));
-    expect(heard.map(({ type, key }) => `${type} ${key}`)).toEqual([
+    await vi.waitFor(() => expect(received.at(-1)).toMatchObject({ reason: "memberGone" }));
+    expect(received.map(({ type, key }) => `${type} ${key}`)).toEqual([
       "set zone",
       "set load",
       "delete load",

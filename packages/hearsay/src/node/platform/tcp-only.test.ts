@@ -32,14 +32,14 @@ test.each([
   const c = await start("c", true, a.address);
   const together = ["a alive", "b alive", "c alive"];
   for (const node of [a, b, c]) await expect.poll(() => seenBy(node)).toEqual(together);
-  const heard: string[] = [];
+  const received: string[] = [];
   b.on("message", ({ from, payload, carrier }: MessageEvent) => {
-    heard.push(`${carrier} of ${from}: ${Buffer.from(payload).toString()}`);
+    received.push(`${carrier} of ${from}: ${Buffer.from(payload).toString()}`);
   });
   c.broadcast(Buffer.from("to all"));
   await c.send("b", Buffer.from("to b"));
   const said = ["broadcast of c: to all", "datagram of c: to b"];
-  await expect.poll(() => heard.toSorted()).toEqual(said);
+  await expect.poll(() => received.toSorted()).toEqual(said);
   // A ping has 100 ms here, which a busy machine can miss.
   await expect.poll(async () => (await c.ping("b")).rttMs).toBeGreaterThan(0);
   await b.setTags({ role: "web" });

@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 test("a tenant given to createNode waves, asks, links and spreads updates on real sockets", async () => {
-  const heard = new Map<string, Set<string>>();
+  const received = new Map<string, Set<string>>();
   for (const name of ["a", "b"]) {
     const node = createNode({
       name,
@@ -24,7 +24,7 @@ test("a tenant given to createNode waves, asks, links and spreads updates on rea
       tenants: ({ peers, sampler }) => [new Toy(name, peers, sampler, 20, 0 as Instant)],
     });
     const words = new Set<string>();
-    heard.set(name, words);
+    received.set(name, words);
     node.on("tenant", ({ event }) => {
       const { what, from } = event as ToyEvent;
       words.add(`${what} ${from}`.trim());
@@ -43,8 +43,8 @@ test("a tenant given to createNode waves, asks, links and spreads updates on rea
       `whisper ${other}`,
       "answer",
     ].sort();
-  await expect.poll(() => [...(heard.get("a") as Set<string>)].sort()).toEqual(expected("b"));
-  await expect.poll(() => [...(heard.get("b") as Set<string>)].sort()).toEqual(expected("a"));
+  await expect.poll(() => [...(received.get("a") as Set<string>)].sort()).toEqual(expected("b"));
+  await expect.poll(() => [...(received.get("b") as Set<string>)].sort()).toEqual(expected("a"));
 });
 
 test("a command reaches a protocol of one's own, and no other", async () => {

@@ -152,7 +152,7 @@ test("a role that may not list the backends still sends statements after a timeo
 test.each([
   ["a pool of unknown size", {}, 3],
   ["a driver that shows a pool of 2", { options: { max: 2 } }, 1],
-])("with %s, statements of maps count until the driver ends them", async (_, shown, most) => {
+])("with %s, statements of maps count until the driver ends them", async (_, shown, max) => {
   const { server, send } = stalledServer();
   const { rows, arbiter } = postgres({ query: send, ...shown }).connect("shop");
   for (let i = 0; i < 6; i++) {
@@ -163,9 +163,9 @@ test.each([
     caller.abort();
     await vi.advanceTimersByTimeAsync(5000);
   }
-  expect(server.running).toHaveLength(most);
+  expect(server.running).toHaveLength(max);
   void arbiter.read("a").catch(() => {});
-  expect(server.running).toHaveLength(most + 1);
+  expect(server.running).toHaveLength(max + 1);
 });
 
 /** Every name but `up.test` fails after 10 s. Returns the names whose lookups are running. */

@@ -44,19 +44,19 @@ interface Price {
 describe.each(["randomLinks", "hyparview"] as const)("a topic over %s", (overlay) => {
   test("brings what any node publishes to every subscriber, once, and says who has published it", async () => {
     const made = await cluster(6, "prices", { topics: { overlay } });
-    const heard: string[] = [];
+    const received: string[] = [];
     for (const node of made) {
       node.topic<Price>("prices").subscribe(({ value, origin }) => {
-        heard.push(`${node.name}: ${value.symbol} ${value.cents} of ${origin}`);
+        received.push(`${node.name}: ${value.symbol} ${value.cents} of ${origin}`);
       });
     }
     await made[3]!.topic<Price>("prices").publish({ symbol: "ACME", cents: 1250 });
     const wanted = made.map(({ name }) => `${name}: ACME 1250 of n3`);
-    await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted));
+    await vi.waitFor(() => expect(received.toSorted()).toEqual(wanted));
     for (let i = 1; i <= 20; i++) {
       await made[i % 6]!.topic<Price>("prices").publish({ symbol: "X", cents: i });
     }
-    await vi.waitFor(() => expect(heard).toHaveLength(21 * 6));
+    await vi.waitFor(() => expect(received).toHaveLength(21 * 6));
   });
 });
 
@@ -114,10 +114,10 @@ describe("a topic", () => {
     };
     const topic = node.topic("even", { encoding: even });
     await node.start();
-    const heard: number[] = [];
-    topic.subscribe(({ value }) => heard.push(value));
+    const received: number[] = [];
+    topic.subscribe(({ value }) => received.push(value));
     for (const value of [2, 3, 4]) await topic.publish(value);
-    expect(heard).toEqual([2, 4]);
+    expect(received).toEqual([2, 4]);
     expect(node.stats().undecodable).toBe(1);
   });
 
@@ -139,17 +139,17 @@ describe("a topic", () => {
     const node = make("alone");
     const topic = node.topic<number>("n");
     await node.start();
-    const heard: string[] = [];
-    const off = topic.subscribe(({ value }) => heard.push(`a${value}`));
+    const received: string[] = [];
+    const off = topic.subscribe(({ value }) => received.push(`a${value}`));
     topic.subscribe(() => {
       throw new Error("a bug");
     });
-    topic.subscribe(({ value }) => heard.push(`b${value}`));
+    topic.subscribe(({ value }) => received.push(`b${value}`));
     await topic.publish(1);
     off();
     off();
     await topic.publish(2);
-    expect(heard).toEqual(["a1", "b1", "b2"]);
+    expect(received).toEqual(["a1", "b1", "b2"]);
     expect(node.topics()[0]?.subscribers).toBe(2);
   });
 
@@ -176,10 +176,10 @@ describe("a delivery", () => {
     async (delivery) => {
       // A rumor is sent until 20 peers knew it already, so it reaches all.
       const made = await cluster(5, "opened", { topics: { rumor: { k: 20 } } });
-      const heard: string[] = [];
+      const received: string[] = [];
       for (const node of made) {
         node.topic<string>("t", { delivery }).subscribe(({ value }) => {
-          heard.push(`${node.name} ${value}`);
+          received.push(`${node.name} ${value}`);
         });
       }
       // Five nodes with two links each are connected, which a flood needs.
@@ -189,7 +189,7 @@ describe("a delivery", () => {
       });
       await made[2]!.topic<string>("t").publish("x");
       const wanted = made.map(({ name }) => `${name} x`);
-      await vi.waitFor(() => expect(heard.toSorted()).toEqual(wanted));
+      await vi.waitFor(() => expect(received.toSorted()).toEqual(wanted));
     },
   );
 
@@ -212,23 +212,23 @@ describe("a delivery", () => {
 
   test("in order of the sender delivers what was published first, first", async () => {
     const made = await cluster(4, "t", { topics: { order: "sender" } });
-    const heard: number[] = [];
-    made[3]!.topic<number>("t").subscribe(({ value }) => heard.push(value));
+    const received: number[] = [];
+    made[3]!.topic<number>("t").subscribe(({ value }) => received.push(value));
     const topic = made[0]!.topic<number>("t");
     const numbers = Array.from({ length: 100 }, (_, i) => i);
     await Promise.all(numbers.map((number) => topic.publish(number)));
-    await vi.waitFor(() => expect(heard).toEqual(numbers));
+    await vi.waitFor(() => expect(received).toEqual(numbers));
   });
 
   test("by the tree brings whoever comes late what is still remembered", async () => {
     const made = await cluster(3, "t");
     for (const value of [1, 2, 3]) await made[0]!.topic<number>("t").publish(value);
     const late = make("late");
-    const heard: number[] = [];
-    late.topic<number>("t").subscribe(({ value }) => heard.push(value));
+    const received: number[] = [];
+    late.topic<number>("t").subscribe(({ value }) => received.push(value));
     await late.start();
     await late.join(made[1]!.address);
-    await vi.waitFor(() => expect(heard.toSorted()).toEqual([1, 2, 3]));
+    await vi.waitFor(() => expect(received.toSorted()).toEqual([1, 2, 3]));
   });
 
   test("that nobody knows is refused by name", () => {
@@ -262,19 +262,19 @@ describe("a node", () => {
   test("tells of its links as they come and go", async () => {
     const a = make("a");
     const b = make("b");
-    const told: string[] = [];
-    a.on("neighbourUp", ({ name, overlay }) => told.push(`up ${name} ${overlay}`));
-    a.on("neighbourDown", ({ name }) => told.push(`down ${name}`));
+    const reported: string[] = [];
+    a.on("neighbourUp", ({ name, overlay }) => reported.push(`up ${name} ${overlay}`));
+    a.on("neighbourDown", ({ name }) => reported.push(`down ${name}`));
     await Promise.all([a.start(), b.start()]);
     await b.join(a.address);
     b.topic("t", { delivery: "flood" });
-    await vi.waitFor(() => expect(told).toEqual(["up b randomLinks"]));
+    await vi.waitFor(() => expect(reported).toEqual(["up b randomLinks"]));
     expect(a.overlay()?.neighbours).toEqual([
       { name: "b", address: b.address, push: "eager", backlogBytes: 0 },
     ]);
     await b.leave();
     await b.stop();
-    await vi.waitFor(() => expect(told).toEqual(["up b randomLinks", "down b"]));
+    await vi.waitFor(() => expect(reported).toEqual(["up b randomLinks", "down b"]));
   });
 
   test("without topics says so, and one that does not run does not publish", async () => {
@@ -293,8 +293,8 @@ describe("a node", () => {
 
 test("a large message arrives although its node stops at once", async () => {
   const listeners = await cluster(3, "files");
-  let heard = 0;
-  for (const node of listeners) node.topic("files").subscribe(() => heard++);
+  let received = 0;
+  for (const node of listeners) node.topic("files").subscribe(() => received++);
   for (const name of ["first", "second"]) {
     const script = make(name, { seeds: listeners.map(({ address }) => address) });
     await script.start();
@@ -302,5 +302,5 @@ test("a large message arrives although its node stops at once", async () => {
     await script.topic("files").publish("x".repeat(900_000));
     await script.stop();
   }
-  await vi.waitFor(() => expect(heard).toBe(6));
+  await vi.waitFor(() => expect(received).toBe(6));
 });

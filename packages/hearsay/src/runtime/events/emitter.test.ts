@@ -13,20 +13,20 @@ const emitterOf = (onError = vi.fn<(error: unknown) => void>()) => ({
 describe("listeners", () => {
   test("hear their type until they are taken off", () => {
     const { emitter } = emitterOf();
-    const heard: number[] = [];
-    const off = emitter.on("a", ({ n }) => heard.push(n));
+    const received: number[] = [];
+    const off = emitter.on("a", ({ n }) => received.push(n));
     emitter.emit({ type: "a", n: 1 });
     emitter.emit({ type: "b" });
     off();
     off();
     emitter.emit({ type: "a", n: 2 });
-    expect(heard).toEqual([1]);
+    expect(received).toEqual([1]);
   });
 
   test("hear one event alone, or none after all", () => {
     const { emitter } = emitterOf();
-    const heard: number[] = [];
-    const listener = ({ n }: { readonly n: number }): unknown => heard.push(n);
+    const received: number[] = [];
+    const listener = ({ n }: { readonly n: number }): unknown => received.push(n);
     emitter.once("a", listener);
     emitter.emit({ type: "a", n: 1 });
     emitter.emit({ type: "a", n: 2 });
@@ -35,7 +35,7 @@ describe("listeners", () => {
     emitter.on("a", listener);
     emitter.off("a", listener);
     emitter.emit({ type: "a", n: 3 });
-    expect(heard).toEqual([1]);
+    expect(received).toEqual([1]);
   });
 
   test("that throw are reported and do not silence the others", () => {

@@ -40,7 +40,7 @@ test("an exception in any handler of the program is a trouble that names the han
     await cluster.launch({ ...local, name: "b", seeds: ["a"] });
     await cluster.sleep("10s");
   });
-  const told = new Set(troubles);
+  const reported = new Set(troubles);
   for (const what of [
     "a listener of join",
     "a subscriber of a topic",
@@ -49,7 +49,7 @@ test("an exception in any handler of the program is a trouble that names the han
     "the function of an aggregate",
     "the hook admit",
   ]) {
-    expect(told).toContain(`ERR_HANDLER: ${what} threw: no such field`);
+    expect(reported).toContain(`ERR_HANDLER: ${what} threw: no such field`);
   }
   expect(node.member("b")).toBeUndefined();
 });

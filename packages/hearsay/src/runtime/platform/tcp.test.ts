@@ -37,10 +37,10 @@ class Door implements StreamAcceptor {
   readonly troubles: Error[] = [];
 
   accept(stream: TransportStream): StreamListener {
-    const heard = new Heard();
-    heard.stream = stream;
-    this.accepted.push(heard);
-    return heard;
+    const received = new Heard();
+    received.stream = stream;
+    this.accepted.push(received);
+    return received;
   }
 
   trouble(error: Error): void {
@@ -56,9 +56,9 @@ async function bound(options: Partial<TcpOptions> = {}) {
 }
 
 function dial(transport: TcpStreams, to: Address): Heard {
-  const heard = new Heard();
-  heard.stream = transport.open(to, heard);
-  return heard;
+  const received = new Heard();
+  received.stream = transport.open(to, received);
+  return received;
 }
 
 /** Waits until no socket is left, and the last one has had its turn to tell of its end. */

@@ -4,7 +4,7 @@
  * schema needs a promise.
  * @module
  */
-import { cutText, HearsayError, optionError } from "../../core/kernel/index.ts";
+import { truncateText, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Schema, SchemaIssue, SchemaResult } from "./schema.ts";
 
 /** The schema's output, or the reason why the schema refused the value. */
@@ -93,7 +93,7 @@ export class Validator<T> {
     const descriptions = issues.slice(0, NAMED_ISSUES).map(({ message }, i) => {
       const path = paths[i] as Path;
       const hint = isDate(fieldAt(given, path)) ? DATE_HINT : "";
-      return `${this.#describe(path)}: ${cutText(message, 200)}${hint}`;
+      return `${this.#describe(path)}: ${truncateText(message, 200)}${hint}`;
     });
     const message = `${this.of}: ${descriptions.join("; ")}`;
     const option = this.#describe(paths[0] ?? []);
@@ -104,7 +104,7 @@ export class Validator<T> {
   #describe(path: Path): string {
     // Yup gives an index as a string.
     const steps = path.map(String).map((key) => (/^\d+$/.test(key) ? `[${key}]` : `.${key}`));
-    return cutText(this.#root + steps.join(""), 200);
+    return truncateText(this.#root + steps.join(""), 200);
   }
 }
 

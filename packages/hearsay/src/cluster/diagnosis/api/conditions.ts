@@ -74,11 +74,11 @@ function describe(
         cure: "Check that the database is running and reachable, and that no lock or missing standby stalls it. Durable writes, sessions, jobs, locks and ticks need the database, and resume by themselves.",
       };
     case "replica": {
-      const [state, cure] = REPLICAS.get(detail) ?? [`is behind (${detail})`, "See its log."];
+      const [state, remedy] = REPLICAS.get(detail) ?? [`is behind (${detail})`, "See its log."];
       return {
         code: "replica-behind",
         sentence: `The replica of ${maps} on ${members} ${state}.`,
-        cure: `${cure} Until then, reads on that member may miss writes.`,
+        cure: `${remedy} Until then, reads on that member may miss writes.`,
       };
     }
     case "snapshots":

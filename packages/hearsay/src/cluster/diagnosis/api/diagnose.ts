@@ -276,7 +276,7 @@ function degradedMembers({ degraded = [] }: NodeReport, found: readonly Finding[
   );
   const others = degraded.filter(({ name, reason }) => reason === "network" || !blocked.has(name));
   return others.map(({ name, reason, isAvoided }) => {
-    const [cause, cure] =
+    const [cause, remedy] =
       reason === "network"
         ? ["it keeps losing contact with the other members", "Check its network for packet loss."]
         : [
@@ -290,7 +290,7 @@ function degradedMembers({ degraded = [] }: NodeReport, found: readonly Finding[
       code: "member-degraded",
       about: [name],
       sentence: `${name} is degraded because ${cause}; ${effect}.`,
-      cure: `${cure} The member recovers automatically, a few minutes after the cause has gone.`,
+      cure: `${remedy} The member recovers automatically, a few minutes after the cause has gone.`,
     };
   });
 }

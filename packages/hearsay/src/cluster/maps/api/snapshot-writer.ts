@@ -97,10 +97,10 @@ export class SnapshotWriter {
 
 /** Collects the keys that change from now on. */
 function watch(store: MapStore, log: Log): void {
-  const most = Math.max(FEW_KEYS, LOG_SHARE * store.size);
+  const max = Math.max(FEW_KEYS, LOG_SHARE * store.size);
   log.changed = new Set();
   store.watchKeys((key) => {
-    if (log.changed !== undefined && log.changed.add(key).size <= most) return;
+    if (log.changed !== undefined && log.changed.add(key).size <= max) return;
     log.changed = undefined;
     store.watchKeys(undefined);
   });

@@ -29,7 +29,12 @@ import {
   traceField,
 } from "../../../core/codec/index.ts";
 import type { WireMessage } from "../../../core/codec/index.ts";
-import { cutText, MAX_NAME_BYTES, registeredChannel, Slab } from "../../../core/kernel/index.ts";
+import {
+  truncateText,
+  MAX_NAME_BYTES,
+  registeredChannel,
+  Slab,
+} from "../../../core/kernel/index.ts";
 import type { Channel, ErrorCode, MessageType, Thrown } from "../../../core/kernel/index.ts";
 
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
@@ -287,7 +292,7 @@ export function refusalOf(
  * bytes.
  */
 function fitted(given: string, maxBytes: number): string {
-  return cutText(given, Math.floor(maxBytes / 3)).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
+  return truncateText(given, Math.floor(maxBytes / 3)).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
 }
 
 /**

@@ -18,9 +18,9 @@ test("without a link, floods go after two seconds, and later ones at once", asyn
 test("a topic is emptied while another still waits, and the whole queue only after both", async () => {
   const cluster = new VirtualCluster();
   const [a, b, c] = await cluster.form(["a", "b", "c"]);
-  const heard = { slow: 0, quick: 0 };
-  b.topic("slow").subscribe(() => heard.slow++);
-  c.topic("quick").subscribe(() => heard.quick++);
+  const received = { slow: 0, quick: 0 };
+  b.topic("slow").subscribe(() => received.slow++);
+  c.topic("quick").subscribe(() => received.quick++);
   await cluster.run(async () => {
     await Promise.all([b.topic("slow").ready(), c.topic("quick").ready(), a.topic("any").ready()]);
     cluster.pause("b", "900ms");
@@ -30,9 +30,9 @@ test("a topic is emptied while another still waits, and the whole queue only aft
     }
     expect(quick.view().waiting).toBeGreaterThan(0);
     await quick.close();
-    expect(heard).toEqual({ slow: 0, quick: 20 });
+    expect(received).toEqual({ slow: 0, quick: 20 });
     expect(slow.view().waiting).toBeGreaterThan(0);
     await a.close();
-    expect(heard).toEqual({ slow: 20, quick: 20 });
+    expect(received).toEqual({ slow: 20, quick: 20 });
   });
 });

@@ -89,9 +89,9 @@ export class BatchPool {
 
   #emptyPage(length: number): BatchPage {
     const spare = this.sparePages.pop();
-    const least = length * PAGE_PARTS;
-    if (spare !== undefined && spare.bytes.length >= least) return spare;
-    const size = Math.min(PAGE_BYTES, Math.max(least, Math.floor(this.storedBytes / PAGE_PARTS)));
+    const min = length * PAGE_PARTS;
+    if (spare !== undefined && spare.bytes.length >= min) return spare;
+    const size = Math.min(PAGE_BYTES, Math.max(min, Math.floor(this.storedBytes / PAGE_PARTS)));
     return { bytes: new Uint8Array(size), used: 0, batches: 0 };
   }
 }

@@ -332,8 +332,8 @@ describe("the successor on the ring", () => {
   });
 
   test("is told at once about an old batch that no tree has brought", () => {
-    const told = (ageMs: number) => asking([1]).batch(5, 1, { isTree: false, ageMs }).take(/:/);
-    expect([told(0), told(1)]).toEqual([[], ["1: have 1 wait 0"]]);
+    const reported = (ageMs: number) => asking([1]).batch(5, 1, { isTree: false, ageMs }).take(/:/);
+    expect([reported(0), reported(1)]).toEqual([[], ["1: have 1 wait 0"]]);
   });
 
   /** A subscriber of a small topic, which has a batch directly from the publisher. */

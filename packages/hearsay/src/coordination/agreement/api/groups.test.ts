@@ -263,12 +263,12 @@ test("each other policy is reported once, and each loss of memory is reported", 
 
 test("requests for a ring or for the list of instances need no open ring", async () => {
   const node = new ScriptedRingNode();
-  const heard = vi.fn<() => void>();
-  node.groups.watchAsked(heard);
-  Object.assign(node.groups.host.need().seeds, { listWanted: heard });
+  const received = vi.fn<() => void>();
+  node.groups.watchAsked(received);
+  Object.assign(node.groups.host.need().seeds, { listWanted: received });
   await node.emit("ringAsked", { rule: "oldest" });
   await node.emit("listWanted");
-  expect(heard.mock.calls).toEqual([["r", "oldest"], []]);
+  expect(received.mock.calls).toEqual([["r", "oldest"], []]);
 });
 
 describe("an arbiter", () => {

@@ -2,7 +2,7 @@
  * Interprets the API server's responses about Leases.
  * @module
  */
-import { cutText } from "../../../core/kernel/index.ts";
+import { truncateText } from "../../../core/kernel/index.ts";
 import type { ArbiterRecord } from "../../../core/kernel/index.ts";
 import { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
 import type { ApiAnswer } from "../../../runtime/platform/services/kubernetes-api.ts";
@@ -40,7 +40,7 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
   const expected = `the Lease ${namespace}/${lease}`;
   const isSuccess = answer.status === 200 || answer.status === 201;
   if (!isSuccess || typeof uid !== "string" || typeof resourceVersion !== "string") {
-    const detail = cutText(typeof message === "string" ? message : answer.text, 500);
+    const detail = truncateText(typeof message === "string" ? message : answer.text, 500);
     const received = `status ${answer.status} (${detail})`;
     throw new ServiceFailure({
       expected,

@@ -369,11 +369,11 @@ export class Ring {
       .filter((member) => isLiveMember(member) && hasTags(member, options));
     if (length < 2 * quorum) return;
     this.#isWarned = true;
-    const least = Math.floor(length / 2) + 1;
+    const min = Math.floor(length / 2) + 1;
     const message =
       `ring ${name} has ${length} members and the quorum ${quorum}: during a partition, both sides can reach the quorum. ` +
-      `Set at least ${least} on all nodes`;
-    const details = { option: "policy.quorum", expected: `at least ${least}`, received: quorum };
+      `Set at least ${min} on all nodes`;
+    const details = { option: "policy.quorum", expected: `at least ${min}`, received: quorum };
     this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));
   }
 

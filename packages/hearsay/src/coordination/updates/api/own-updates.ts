@@ -11,7 +11,7 @@
  */
 import { encodeBase64 } from "../../../core/codec/index.ts";
 import {
-  cutText,
+  truncateText,
   HearsayError,
   later,
   LazyMap,
@@ -197,7 +197,7 @@ export class OwnUpdates implements KeyUpdates {
         if (replicas.rule !== rule) throw OTHER_POLICY;
         return replicas.ownerOf(options.timeoutMs);
       };
-      const key = cutText(` ${asked.key}`, MAX_UNITS);
+      const key = truncateText(` ${asked.key}`, MAX_UNITS);
       const attempt = limits;
       const send = (route: () => string): Promise<unknown> =>
         requests.requestVia(route, UPDATE_REQUESTS, key, { rule, ...asked }, attempt);

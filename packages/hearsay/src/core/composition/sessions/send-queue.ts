@@ -152,7 +152,7 @@ export class SendQueue {
     const pieces: SentPiece[] = [];
     let left = capacity;
     do {
-      const piece = this.sent[this.cursor - this.acknowledged] ?? this.cut(capacity);
+      const piece = this.sent[this.cursor - this.acknowledged] ?? this.takePiece(capacity);
       left -= PIECE_HEADER_BYTES + piece.bytes.length;
       if (left < 0) break;
       pieces.push(piece);
@@ -188,7 +188,7 @@ export class SendQueue {
   }
 
   /** Cuts the next piece, and keeps it for retransmission. */
-  private cut(capacity: number): SentPiece {
+  private takePiece(capacity: number): SentPiece {
     const piece = this.endOfFlush() ?? this.pieceOf(this.flows[0] as Flow, capacity);
     this.sent.push(piece);
     this.sentBytes += BOOKKEEPING_BYTES + piece.bytes.length;
@@ -205,11 +205,11 @@ export class SendQueue {
 
   private pieceOf(flow: Flow, capacity: number): SentPiece {
     const { first } = flow;
-    const most = capacity - PIECE_HEADER_BYTES;
-    const isLast = first.bytes.length <= most;
-    const bytes = isLast ? first.bytes : first.bytes.subarray(0, most);
+    const max = capacity - PIECE_HEADER_BYTES;
+    const isLast = first.bytes.length <= max;
+    const bytes = isLast ? first.bytes : first.bytes.subarray(0, max);
     if (isLast) this.shift(flow);
-    else Object.assign(first, { bytes: first.bytes.subarray(most), isBegun: true });
+    else Object.assign(first, { bytes: first.bytes.subarray(max), isBegun: true });
     if (this.flows.length > 1 && this.flows[0] === flow && !isControl(flow.number)) {
       this.flows.push(this.flows.shift() as Flow);
     }

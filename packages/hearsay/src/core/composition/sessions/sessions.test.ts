@@ -205,9 +205,9 @@ describe("sending", () => {
     [1000, 1000],
     [MIB, 64 * KIB],
   ] as const)("with maxFrameBytes %i, a relayed frame fits in %i bytes", ([maxFrameBytes, max]) => {
-    const most = max - 18 - 258 - 8;
-    const node = connected({ maxFrameBytes }).post(most + 30, { tenant: 1 });
-    expect(node.take()).toEqual([`data 1 [${most} bytes] to b`, "data 2 [30 bytes] to b"]);
+    const maximum = max - 18 - 258 - 8;
+    const node = connected({ maxFrameBytes }).post(maximum + 30, { tenant: 1 });
+    expect(node.take()).toEqual([`data 1 [${maximum} bytes] to b`, "data 2 [30 bytes] to b"]);
   });
 
   test("a link with 128 KiB of unsent bytes gets no more data until it has drained", () => {

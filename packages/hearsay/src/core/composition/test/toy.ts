@@ -146,7 +146,7 @@ export class Toy implements Tenant<ToyMessage, Command> {
     };
     this.deadline = deadline;
     for (const [exchange, asked] of questions) this.#questions.set(exchange, asked);
-    for (const [exchange, heard] of answers) this.#answers.set(exchange, heard);
+    for (const [exchange, received] of answers) this.#answers.set(exchange, received);
     this.#linked = linked;
     this.#round = round;
   }
@@ -175,12 +175,12 @@ export class Toy implements Tenant<ToyMessage, Command> {
   }
 
   #onChunk(exchange: ExchangeId, chunk: Uint8Array, effects: TenantEffects<ToyMessage>): void {
-    const heard = decodeUtf8(chunk);
+    const received = decodeUtf8(chunk);
     if (this.#answers.has(exchange)) {
-      this.#answers.set(exchange, (this.#answers.get(exchange) as string) + heard);
+      this.#answers.set(exchange, (this.#answers.get(exchange) as string) + received);
       return;
     }
-    const question = (this.#questions.get(exchange) ?? "") + heard;
+    const question = (this.#questions.get(exchange) ?? "") + received;
     this.#questions.set(exchange, question);
     if (!question.endsWith("\n")) return;
     effects.write(exchange, encodeUtf8([...question.trim()].reverse().join("")));

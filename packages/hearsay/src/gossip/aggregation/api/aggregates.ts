@@ -200,6 +200,6 @@ function checkName(name: unknown): void {
 }
 
 function isRange(bounds: unknown): boolean {
-  const [least, most] = Array.isArray(bounds) ? bounds : [];
-  return isValue(least) && isValue(most) && least <= most;
+  const [min, max] = Array.isArray(bounds) ? bounds : [];
+  return isValue(min) && isValue(max) && min <= max;
 }

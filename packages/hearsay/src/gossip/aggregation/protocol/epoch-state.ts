@@ -470,13 +470,13 @@ export class EpochState {
     return this.#accepts(weight, mean, square, least, most);
   }
 
-  #accepts(weight: number, mean: number, square: number, least: number, most: number): boolean {
-    if (!isValidEstimate(weight, mean, square, least, most)) return false;
+  #accepts(weight: number, mean: number, square: number, min: number, max: number): boolean {
+    if (!isValidEstimate(weight, mean, square, min, max)) return false;
     if ((this.#get(HAS) & HAS_BOUNDS) === 0) return true;
     const [low, high] = this.#record.contribution.bounds as readonly [number, number];
     const slack = ROUNDING * (Math.abs(low) + Math.abs(high));
     const isWithin = mean >= low * weight - slack && mean <= high * weight + slack;
-    return isWithin && (least > most || (least >= low && most <= high));
+    return isWithin && (min > max || (min >= low && max <= high));
   }
 
   /**
@@ -514,16 +514,16 @@ export class EpochState {
     // After overlapping exchanges, the mean square can be negative for a while. Clamp it, so that
     // the mean is still accepted.
     const square = Math.max(0, (numbers[at + SQUARE] as number) + change.square);
-    const least = Math.min(numbers[at + MIN] as number, change.least);
-    const most = Math.max(numbers[at + MAX] as number, change.most);
+    const min = Math.min(numbers[at + MIN] as number, change.least);
+    const max = Math.max(numbers[at + MAX] as number, change.most);
     const lists = addLists(this.#lists(), change, 1);
-    if (!this.#accepts(weight, mean, square, least, most) || !areShares(lists)) return false;
+    if (!this.#accepts(weight, mean, square, min, max) || !areShares(lists)) return false;
     this.#recordDifference(this.#at, mean + change.mean, weight + change.weight);
     numbers[at + WEIGHT] = weight;
     numbers[at + MEAN] = mean;
     numbers[at + SQUARE] = square;
-    numbers[at + MIN] = least;
-    numbers[at + MAX] = most;
+    numbers[at + MIN] = min;
+    numbers[at + MAX] = max;
     this.#keep(lists);
     return true;
   }
@@ -550,8 +550,8 @@ export class EpochState {
     const weight = numbers[a + WEIGHT] as number;
     const mean = numbers[a + MEAN] as number;
     const square = numbers[a + SQUARE] as number;
-    const least = Math.min(numbers[a + MIN] as number, numbers[b + MIN] as number);
-    const most = Math.max(numbers[a + MAX] as number, numbers[b + MAX] as number);
+    const min = Math.min(numbers[a + MIN] as number, numbers[b + MIN] as number);
+    const max = Math.max(numbers[a + MAX] as number, numbers[b + MAX] as number);
     const weightChange = ((numbers[b + WEIGHT] as number) - weight) / 2;
     const meanChange = ((numbers[b + MEAN] as number) - mean) / 2;
     const squareChange = ((numbers[b + SQUARE] as number) - square) / 2;
@@ -565,20 +565,20 @@ export class EpochState {
         square,
         numbers[a + MIN] as number,
         numbers[a + MAX] as number,
-      ) && isValidEstimate(newWeight, newMean, newSquare, least, most);
+      ) && isValidEstimate(newWeight, newMean, newSquare, min, max);
     if (!isSound || !reaches(other)) return false;
     this.#recordDifference(b, mean, weight);
     numbers[b + WEIGHT] = (numbers[b + WEIGHT] as number) - weightChange;
     numbers[b + MEAN] = (numbers[b + MEAN] as number) - meanChange;
     numbers[b + SQUARE] = (numbers[b + SQUARE] as number) - squareChange;
-    numbers[b + MIN] = least;
-    numbers[b + MAX] = most;
+    numbers[b + MIN] = min;
+    numbers[b + MAX] = max;
     this.#recordDifference(a, newMean + meanChange, newWeight + weightChange);
     numbers[a + WEIGHT] = newWeight;
     numbers[a + MEAN] = newMean;
     numbers[a + SQUARE] = newSquare;
-    numbers[a + MIN] = least;
-    numbers[a + MAX] = most;
+    numbers[a + MIN] = min;
+    numbers[a + MAX] = max;
     return true;
   }
 

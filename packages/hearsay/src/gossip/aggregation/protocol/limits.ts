@@ -14,13 +14,13 @@ export function isValidEstimate(
   weight: number,
   mean: number,
   square: number,
-  least: number,
-  most: number,
+  min: number,
+  max: number,
 ): boolean {
   if (!(weight >= 0 && weight <= 1 && isValue(mean))) return false;
   if (!(square >= 0 && square <= LARGEST_VALUE * LARGEST_VALUE)) return false;
-  // While no value is known, `least` and `most` still have their initial, inverted values.
-  return least <= most || (least === LARGEST_VALUE && most === -LARGEST_VALUE);
+  // While no value is known, `min` and `max` still have their initial, inverted values.
+  return min <= max || (min === LARGEST_VALUE && max === -LARGEST_VALUE);
 }
 
 /** Whether a value can be aggregated. */

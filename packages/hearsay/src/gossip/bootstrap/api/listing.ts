@@ -4,7 +4,7 @@
  * @module
  */
 import { ANSWER_MS } from "../protocol/index.ts";
-import { cutText, describeThrown, HearsayError } from "../../../core/kernel/index.ts";
+import { truncateText, describeThrown, HearsayError } from "../../../core/kernel/index.ts";
 import type { Address, Discovery, DiscoveryQuery } from "../../../core/kernel/index.ts";
 import type { Resolver } from "../../../runtime/host/clock.ts";
 import { isHostPort } from "../../../runtime/options/discovery-options.ts";
@@ -94,12 +94,12 @@ async function entriesOf(provider: Discovery, ask: () => unknown): Promise<unkno
 }
 
 function providerFailed({ name }: Discovery, cause: unknown): HearsayError {
-  const message = `discovery by ${name} has failed: ${cutText(describeThrown(cause).message, 1000)}. The node keeps its members, and asks again`;
+  const message = `discovery by ${name} has failed: ${truncateText(describeThrown(cause).message, 1000)}. The node keeps its members, and asks again`;
   return new HearsayError("ERR_DISCOVERY", message, { cause });
 }
 
 export function withdrawalFailed({ name }: Discovery, cause: unknown): HearsayError {
-  const message = `discovery by ${name} has not removed this node's entry: ${cutText(describeThrown(cause).message, 1000)}. Other nodes may wait for this address until the entry expires`;
+  const message = `discovery by ${name} has not removed this node's entry: ${truncateText(describeThrown(cause).message, 1000)}. Other nodes may wait for this address until the entry expires`;
   return new HearsayError("ERR_DISCOVERY", message, { cause });
 }
 
@@ -120,6 +120,6 @@ function malformedError({ name }: Discovery, received: string): HearsayError {
 }
 
 function describeValue(value: unknown): string {
-  if (typeof value === "string") return JSON.stringify(cutText(value, 100));
+  if (typeof value === "string") return JSON.stringify(truncateText(value, 100));
   return value === null || value === undefined ? `${value}` : `of the type ${typeof value}`;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import {
-  cutText,
+  truncateText,
   describeThrown,
   HearsayError,
   later,
@@ -126,6 +126,6 @@ export class ExitWitnesses {
 }
 
 function witnessFailed({ name }: Discovery, cause: unknown): HearsayError {
-  const message = `discovery by ${name} cannot report exits of processes: ${cutText(describeThrown(cause).message, 1000)}. Until it can, crashes are detected by timeouts`;
+  const message = `discovery by ${name} cannot report exits of processes: ${truncateText(describeThrown(cause).message, 1000)}. Until it can, crashes are detected by timeouts`;
   return new HearsayError("ERR_DISCOVERY", message, { cause });
 }

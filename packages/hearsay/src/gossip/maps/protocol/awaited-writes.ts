@@ -83,7 +83,7 @@ export class AwaitedWrites {
     const sent = waiting.map(({ ticket }) => ticket);
     this.groups.set(number, sent);
     if (this.groups.size > 2 * this.waiting.size + EXTRA_GROUPS) this.#dropOldGroups();
-    const copies = waiting.reduce((most, one) => Math.max(most, one.copies), 0);
+    const copies = waiting.reduce((max, one) => Math.max(max, one.copies), 0);
     return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
   }
 

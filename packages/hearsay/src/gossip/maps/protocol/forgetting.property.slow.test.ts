@@ -22,13 +22,14 @@ const step = fc.oneof(
 type Step = { readonly type: string; readonly node: number; readonly other: number };
 
 /**
- * Nodes that are cut off from each other for days, and start from old snapshots. They write up to `most` keys together; in
- * the end, as many are deleted as are too many. Returns what each node has at last.
+ * Nodes that are cut off from each other for days, and start from old snapshots. They write up to
+ * `max` keys together; in the end, as many are deleted as are too many. Returns what each node has
+ * at last.
  */
 function play(
   kind: MapKind,
   transcript: readonly Step[],
-  most: number,
+  max: number,
 ): { expected: string[]; maps: string[][] } {
   const scene = new Scene(kind);
   let runs = 0;
@@ -45,7 +46,7 @@ function play(
   for (const { type, node: i, other } of transcript) {
     scene.now += 1000;
     if (type === "write") {
-      if (alive.size === most || at(i).store.size >= LIMITS.maxEntries) continue;
+      if (alive.size === max || at(i).store.size >= LIMITS.maxEntries) continue;
       const key = `key ${scene.now}`;
       scene.write(at(i), key);
       alive.add(key);
@@ -87,10 +88,10 @@ describe.each(KINDS.filter(({ label }) => label !== "counter").map((kind) => [ki
       [", also when maps were full", 4 * LIMITS.maxEntries],
     ])(
       "nothing that was written is lost, and nothing that was deleted comes back%s",
-      (_name, most) => {
+      (_name, max) => {
         fc.assert(
           fc.property(fc.array(step, { maxLength: 80 }), (transcript) => {
-            const { expected, maps } = play(kind as MapKind, transcript, most);
+            const { expected, maps } = play(kind as MapKind, transcript, max);
             for (const map of maps) expect(map).toEqual(expected);
           }),
           { numRuns: 30 },

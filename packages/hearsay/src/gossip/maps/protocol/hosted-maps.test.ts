@@ -300,14 +300,14 @@ describe("the snapshot of a map", () => {
   test("is written once more when the node stops, after it has been read", () => {
     const { host, disk, maps } = scene({ disk: "full" });
     host.set("a");
-    let isOver = false;
-    maps.end(() => (isOver = true));
+    let isFinished = false;
+    maps.end(() => (isFinished = true));
     expect(disk.written).toEqual([]);
     disk.finish();
     expect(disk.written).toEqual([["a", "kept"]]);
-    expect(isOver).toBe(false);
+    expect(isFinished).toBe(false);
     disk.finish();
-    expect(isOver).toBe(true);
+    expect(isFinished).toBe(true);
   });
 
   test("that is being written when the map is closed is followed by the last one", () => {
@@ -336,11 +336,11 @@ describe("the snapshot of a map", () => {
     const { host, disk, maps } = scene({ isAlone: true, disk: "empty" });
     host.set("a");
     maps.close("map", true, () => {});
-    let isOver = false;
-    maps.end(() => (isOver = true));
-    expect(isOver).toBe(false);
+    let isFinished = false;
+    maps.end(() => (isFinished = true));
+    expect(isFinished).toBe(false);
     disk.finish();
-    expect(isOver).toBe(true);
+    expect(isFinished).toBe(true);
   });
 
   test("is written when the node stops, although another map is still reading", () => {
@@ -356,12 +356,12 @@ describe("the snapshot of a map", () => {
     host.set("a");
     host.run(5000);
     host.set("b");
-    let isOver = false;
-    maps.end(() => (isOver = true));
+    let isFinished = false;
+    maps.end(() => (isFinished = true));
     disk.finish();
     expect(disk.written).toEqual([["a"], ["a", "b"]]);
     disk.finish();
-    expect(isOver).toBe(true);
+    expect(isFinished).toBe(true);
     host.run(20_000);
     expect(disk.written).toHaveLength(2);
   });

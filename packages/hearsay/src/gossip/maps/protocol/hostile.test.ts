@@ -40,9 +40,12 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
   test("malformed payloads, or payloads that have changed on their way, harm nothing", () => {
     const { comparison: theirs } = scene(kind, "bob");
     const payload = theirs.begin(TURN);
-    const told = scene(kind, "bob").comparison.answer(scene(kind, "cee").comparison.begin(TURN), {
-      ...TURN,
-    });
+    const reported = scene(kind, "bob").comparison.answer(
+      scene(kind, "cee").comparison.begin(TURN),
+      {
+        ...TURN,
+      },
+    );
     const flips = fc.array(fc.tuple(fc.nat(5000), fc.integer({ min: 0, max: 255 })));
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), flips, (garbage, changes) => {
@@ -50,7 +53,7 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
         for (const bytes of [
           garbage,
           changed(payload, changes),
-          changed(told ?? payload, changes),
+          changed(reported ?? payload, changes),
         ]) {
           attempt(() => void comparison.answer(bytes, TURN));
           attempt(() => void store.merge(bytes, TURN));
@@ -68,9 +71,9 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
       if (other.value === kind.value) continue;
       const { store } = scene(kind, "ann");
       const delta = scene(other, "bob").store;
-      const told = delta.mutate(writeOf(other, "x"), TURN) as Uint8Array;
+      const reported = delta.mutate(writeOf(other, "x"), TURN) as Uint8Array;
       const before = store.save();
-      attempt(() => void store.merge(told, TURN));
+      attempt(() => void store.merge(reported, TURN));
       expect(store.save()).toEqual(before);
     }
   });

@@ -272,9 +272,9 @@ export class MapBudget {
   }
 
   #sift(rows: readonly Row<unknown>[], map: SharedCrdt): Sifted {
-    let most = 0;
-    for (const row of rows) most += this.weightOf(row);
-    if (this.shortageFor(most) === undefined) return { fitting: rows, lacked: 0 };
+    let max = 0;
+    for (const row of rows) max += this.weightOf(row);
+    if (this.shortageFor(max) === undefined) return { fitting: rows, lacked: 0 };
     // First count the rows that are always accepted, because they free capacity for the other rows.
     const growing = new Map<Row<unknown>, number>();
     let taken = 0;

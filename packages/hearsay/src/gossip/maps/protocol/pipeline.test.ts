@@ -28,29 +28,29 @@ test("a copy doubles its messages in each round trip, and is complete only with 
 
 test("the window limits the bytes in flight, and no row is sent twice if a leaf exceeds a message", () => {
   const { copy, connection } = firstCopy(600, 7000);
-  let most = 0;
+  let max = 0;
   connection.run(100, () => {
-    most = Math.max(
-      most,
+    max = Math.max(
+      max,
       connection.queues[0].reduce((sum, { length }) => sum + length, 0),
     );
   });
-  expect(most / MAX_IN_FLIGHT_BYTES).toBeCloseTo(1, 1);
+  expect(max / MAX_IN_FLIGHT_BYTES).toBeCloseTo(1, 1);
   expect(copy.store.size).toBe(600);
   expect(connection.bytes).toBeLessThan(600 * 7100);
 });
 
 test("on a slow link, only a few messages queue up", () => {
   const { scene, copy, connection } = firstCopy(100, 7000);
-  let most = 0;
+  let max = 0;
   while (!connection.isQuiet) {
     connection.deliver(1);
-    most = Math.max(most, connection.queues[0].length);
+    max = Math.max(max, connection.queues[0].length);
     scene.now += 100;
     connection.deliver(0);
   }
   // Three messages arrive in time, and the queue doubles once more before the fourth is acknowledged.
-  expect(most).toBe(7);
+  expect(max).toBe(7);
   expect(copy.store.isSynchronized).toBe(true);
 });
 

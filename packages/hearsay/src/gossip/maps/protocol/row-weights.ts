@@ -38,7 +38,7 @@ const PACKED_ROW_BYTES = 56;
 const DELETED_KEY_BYTES = 16;
 
 /** The minimum weight of a row of any kind. */
-export const LEAST_ROW_BYTES: number = PACKED_ROW_BYTES + /* @__PURE__ */ packedWeight("", 0);
+export const MIN_ROW_BYTES: number = PACKED_ROW_BYTES + /* @__PURE__ */ packedWeight("", 0);
 
 const SIBLINGS: RowWeights = {
   bytesOf: (key, length) => 544 + objectWeight(key, length),

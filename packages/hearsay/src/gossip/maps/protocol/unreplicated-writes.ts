@@ -48,10 +48,10 @@ export class UnreplicatedWrites {
   }
 
   /**
-   * Whether this node's latest write may not have been replicated. `heardAt` is the time of the
+   * Whether this node's latest write may not have been replicated. `receivedAt` is the time of the
    * last message from another replica.
    */
-  hasRecentWrite(heardAt: Instant): boolean {
-    return !this.isShared && heardAt - this.wroteAt <= SPREAD_MS;
+  hasRecentWrite(receivedAt: Instant): boolean {
+    return !this.isShared && receivedAt - this.wroteAt <= SPREAD_MS;
   }
 }

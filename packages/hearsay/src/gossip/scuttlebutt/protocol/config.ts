@@ -117,7 +117,7 @@ export interface StateConfig {
 /**
  * A packet must have space for the digest of an owner with a long name, a range and the headers.
  */
-export const LEAST_PACKET_BYTES = 192;
+export const MIN_PACKET_BYTES = 192;
 
 export const STATE_OPTIONS: OptionTable<StateConfig> = optionTable<StateConfig>(
   {
@@ -129,8 +129,8 @@ export const STATE_OPTIONS: OptionTable<StateConfig> = optionTable<StateConfig>(
     order: option.oneOf(["fair", "breadth", "depth"], "fair"),
     // A packet is smaller than memberlist's 1400 bytes. One step of an exchange has about seven
     // packets, and a stream is used for data that would take more than four steps.
-    packetBytes: option.integer(LEAST_PACKET_BYTES, 65_000, 1200),
-    budgetBytes: option.integer(LEAST_PACKET_BYTES, 1 << 20, 8192),
+    packetBytes: option.integer(MIN_PACKET_BYTES, 65_000, 1200),
+    budgetBytes: option.integer(MIN_PACKET_BYTES, 1 << 20, 8192),
     budgetKeys: option.parsed(
       "a whole number in 1..1048576, or Infinity",
       (name, value) => {

@@ -210,8 +210,8 @@ describe("Scuttlebutt's invariant", () => {
           const [from, to] = [states[one.from], states[one.to]] as [OwnerState, OwnerState];
           if (to === owner || from.version <= to.version) continue;
           const { packets } = packDeltas([{ state: from, from: to.version }], config, 400, now);
-          for (const told of packets.flat()) {
-            expect(Array.isArray(to.apply(told, config, now))).toBe(true);
+          for (const reported of packets.flat()) {
+            expect(Array.isArray(to.apply(reported, config, now))).toBe(true);
           }
           expect(violation(owner, to) ?? "holds").toBe("holds");
           expect(violation(from, to) ?? "holds").toBe("holds");
@@ -281,8 +281,8 @@ describe("sums and digests of a thousand owners", () => {
     const owners = parts.flatMap((part) => part.digests.map(({ owner }) => owner));
     expect(new Set(owners).size).toBe(1000);
     expect(owners).toHaveLength(1000);
-    for (const { ranges: covered, digests: told } of parts) {
-      const named = new Set(told.map(({ owner }) => owner));
+    for (const { ranges: covered, digests: reported } of parts) {
+      const named = new Set(reported.map(({ owner }) => owner));
       expect(table.unnamed(covered, named).size).toBe(0);
     }
     const turning = new Set<string>();

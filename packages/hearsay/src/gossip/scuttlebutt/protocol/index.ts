@@ -2,7 +2,7 @@
  * Scuttlebutt: per-member state, reconciled by three-way exchanges.
  * @module
  */
-export { LEAST_PACKET_BYTES, resolveStateConfig, STATE_DEFAULTS } from "./config.ts";
+export { MIN_PACKET_BYTES, resolveStateConfig, STATE_DEFAULTS } from "./config.ts";
 export type { DeltaOrder, StateConfig } from "./config.ts";
 export type { StateChanged, StateCommand, StateDefended, StateLoss } from "./events.ts";
 export { GossipTargets } from "./gossip-targets.ts";

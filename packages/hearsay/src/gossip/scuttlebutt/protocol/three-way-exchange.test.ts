@@ -47,8 +47,8 @@ describe("a key of a node", () => {
     for (const at of "abc") expect(nodes.read(at, "a")).toBe("");
     nodes.loses = () => false;
     nodes.run(4000);
-    const told = nodes.events.filter(({ reason }) => reason !== "set");
-    expect(told.map(({ at, reason }) => `${at} ${reason}`).toSorted()).toEqual([
+    const reported = nodes.events.filter(({ reason }) => reason !== "set");
+    expect(reported.map(({ at, reason }) => `${at} ${reason}`).toSorted()).toEqual([
       "a expired",
       "b expired",
       "c expired",
@@ -136,8 +136,8 @@ describe("a member's state", () => {
     nodes.set("a", "both", "2");
     nodes.run(3000);
     for (const at of "abc") expect(nodes.read(at, "a")).toBe("both=2");
-    const told = nodes.events.filter(({ at, reason }) => at === "b" && reason === "restarted");
-    expect(told.map(({ key }) => key)).toEqual(["old"]);
+    const reported = nodes.events.filter(({ at, reason }) => at === "b" && reason === "restarted");
+    expect(reported.map(({ key }) => key)).toEqual(["old"]);
   });
 
   test("of a new run prevails though its clock went back, or it came back within the second", () => {
@@ -204,7 +204,7 @@ describe("deletions that are forgotten", () => {
 test("a key whose deletion is forgotten does not stay with one who hears of the forgetting before the deletion", () => {
   const owner = new OwnerState("a", 1);
   const peer = new OwnerState("a", 1);
-  const told = (from: number, whole = false): OwnerDelta => {
+  const reported = (from: number, whole = false): OwnerDelta => {
     const entries = owner.after(from).map(({ key, version, value }) => {
       return { key, version, value, ttlMs: 0 };
     });
@@ -213,13 +213,13 @@ test("a key whose deletion is forgotten does not stay with one who hears of the 
   };
   const at = (ms: number): Instant => ms as Instant;
   owner.write("k", new Uint8Array([1]), NEVER, at(0));
-  const early = told(0);
+  const early = reported(0);
   owner.write("k", undefined, NEVER, at(1));
   owner.write("stays", new Uint8Array([2]), NEVER, at(2));
   owner.collect(10, at(100));
   // Both deltas were made for a node without state; the earlier one arrived first.
   peer.apply(early, STATE_DEFAULTS, at(101));
-  const changes = peer.apply(told(0), STATE_DEFAULTS, at(102));
+  const changes = peer.apply(reported(0), STATE_DEFAULTS, at(102));
   expect([...peer.entries.keys()]).toEqual(["stays"]);
   expect(changes).toMatchObject([
     { after: { key: "stays" } },

@@ -11,7 +11,7 @@
  */
 import { encodeBase64, parseKey } from "../../../core/codec/index.ts";
 import type { KeyInput, Keyring } from "../../../core/codec/index.ts";
-import { cutText, HearsayError } from "../../../core/kernel/index.ts";
+import { truncateText, HearsayError } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import {
   decodeKeyAnswer,
@@ -154,7 +154,7 @@ export class SerfKeys {
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       // Truncate the message so that the response fits into Serf's limit of 1,024 bytes.
-      return encodeKeyAnswer({ ...answer, result: false, message: cutText(message, 200) });
+      return encodeKeyAnswer({ ...answer, result: false, message: truncateText(message, 200) });
     }
   }
 

@@ -188,10 +188,10 @@ test("what crashes Serf agents is not passed on", () => {
 test("a query is passed on whether it is for us or not, and answered for members alone", () => {
   const { hear, peer, command } = layer();
   const ack = { type: "answer", ltime: 1, id: 7, from: "self", flags: 1, payload: undefined };
-  const heard = hear(query());
-  expect(heard.map(({ type }) => type)).toEqual(["sendTo", "offer", "send", "notify"]);
-  expect(heard[0]).toMatchObject({ message: { type: "bundle" } });
-  expect(heard[2]).toEqual({ type: "send", peer, message: ack });
+  const received = hear(query());
+  expect(received.map(({ type }) => type)).toEqual(["sendTo", "offer", "send", "notify"]);
+  expect(received[0]).toMatchObject({ message: { type: "bundle" } });
+  expect(received[2]).toEqual({ type: "send", peer, message: ack });
   expect(hear(query())).toEqual([]);
 
   const elsewhere = Uint8Array.of(0, 0x91, 0xa1, 0x78);

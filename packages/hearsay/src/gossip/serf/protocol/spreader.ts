@@ -124,8 +124,8 @@ export class Spreader {
    */
   gossip(message: SerfMessage, effects: Effects, key = ""): void {
     if (sizeOf(message) > this.#config.datagramBytes) return effects.drop("tooLargeToPassOn");
-    const least = URGENT.has(message.type) ? URGENT_RETRANSMIT_MULT : SERF_DEFAULTS.retransmitMult;
-    const times = this.#transmits(Math.max(this.#config.retransmitMult, least));
+    const min = URGENT.has(message.type) ? URGENT_RETRANSMIT_MULT : SERF_DEFAULTS.retransmitMult;
+    const times = this.#transmits(Math.max(this.#config.retransmitMult, min));
     effects.offer(message, times, key);
   }
 
@@ -184,10 +184,10 @@ export class Spreader {
 
   /** Returns how many messages from index `first` fit into a packet, but at least 1. */
   #fitting(messages: readonly Uint8Array[], first: number): number {
-    const most = Math.min(messages.length, first + MAX_COMPOUND_PARTS);
+    const max = Math.min(messages.length, first + MAX_COMPOUND_PARTS);
     let left = this.#packetBytes;
     let at = first;
-    while (at < most) {
+    while (at < max) {
       left -= (messages[at] as Uint8Array).length + LENGTH_BYTES;
       if (left < 0 && at > first) break;
       at++;

@@ -306,13 +306,13 @@ describe("addresses", () => {
 
   test("a conflict of a member with one address is told once in a while, however often it is claimed", () => {
     const scene = new ClaimsScene();
-    const told: string[] = [];
+    const reported: string[] = [];
     for (let second = 0; second < 60; second++) {
-      told.push(...scene.alive("b", 7, { address: elsewhere }), ...scene.answer());
+      reported.push(...scene.alive("b", 7, { address: elsewhere }), ...scene.answer());
       scene.wait(1000);
     }
-    expect(told.filter((line) => line.startsWith("event"))).toHaveLength(1);
-    expect(told.filter((line) => line.startsWith("ping"))).toHaveLength(12);
+    expect(reported.filter((line) => line.startsWith("event"))).toHaveLength(1);
+    expect(reported.filter((line) => line.startsWith("ping"))).toHaveLength(12);
     scene.alive("b", 7, { address: elsewhere });
     expect(scene.answer()).toEqual(["event conflict b (nameTaken)"]);
   });
@@ -524,8 +524,8 @@ describe("the forgotten", () => {
 
   test("a node that counts anew, as memberlist's do, hears it at its new address and is welcome above", () => {
     const scene = afterB();
-    const told = scene.alive("b", 1, { address: elsewhere });
-    expect(told).toEqual(["drop forgotten", `tell ${elsewhere} of suspect b@5`]);
+    const reported = scene.alive("b", 1, { address: elsewhere });
+    expect(reported).toEqual(["drop forgotten", `tell ${elsewhere} of suspect b@5`]);
     expect(scene.alive("b", 6, { address: elsewhere }).at(-1)).toBe("event join b (heardAlive)");
     expect(scene.forgotten.size).toBe(0);
   });
@@ -562,8 +562,8 @@ describe("the forgotten", () => {
       scene.alive(name, 1);
       scene.dead(name, 1, "c");
     }
-    const told = [...names].flatMap((name) => scene.alive(name, 1));
-    expect(told).toHaveLength(15);
+    const reported = [...names].flatMap((name) => scene.alive(name, 1));
+    expect(reported).toHaveLength(15);
   });
 
   test("the memory ends after its time, and the oldest make room", () => {

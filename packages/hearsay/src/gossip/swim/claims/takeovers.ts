@@ -152,8 +152,8 @@ export class Takeovers {
     for (const seq of this.bySeq.keys()) {
       const due = this.deadlines.get(seq);
       const moved = later(due, lateMs);
-      const least = later(now, probeTimeoutMs);
-      this.deadlines.set(seq, moved < least ? least : moved);
+      const min = later(now, probeTimeoutMs);
+      this.deadlines.set(seq, moved < min ? min : moved);
     }
   }
 

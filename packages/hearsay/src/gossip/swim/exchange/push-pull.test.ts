@@ -330,7 +330,7 @@ describe("the schedule", () => {
   test("follows a join up, later each time, until both sides have known the same members twice", () => {
     const own = { liveCount: 4 };
     const { pushPull, open, tell, timeout } = pushPullOf({ target: "c:1", own: 0, counted: own });
-    pushPull.start(at(0), { ...fixedRng, below: (most) => most - 1 });
+    pushPull.start(at(0), { ...fixedRng, below: (max) => max - 1 });
     /** The other side answers exchange `id` with the state of so many members. */
     const answer = (id: number, members: number, ms: number) => {
       tell({ type: "opened", exchange: exchange(id) }, ms);
@@ -352,7 +352,7 @@ describe("the schedule", () => {
   test("follows up while members return, with a delay that stops growing", () => {
     const scene = pushPullOf({ target: "c:1", config: { pushPullIntervalMs: 60_000 } });
     const { pushPull, tell, timeout } = scene;
-    pushPull.start(at(0), { ...fixedRng, below: (most) => most - 1 });
+    pushPull.start(at(0), { ...fixedRng, below: (max) => max - 1 });
     let now = 0;
     const delays = [1, 2, 3, 4, 5].map((id) => {
       pushPull.catchUp(at(now));

@@ -139,7 +139,7 @@ test("random bytes end in a message, in waiting or in a decode error", () => {
 });
 
 test("a part handed over as it is says what its bytes say, also behind bytes", () => {
-  const told = (handOver: (part: StreamPart, index: number) => boolean) => {
+  const reported = (handOver: (part: StreamPart, index: number) => boolean) => {
     const writer = new StateWriter(members, 3, true);
     const reader = new StreamMessageReader(MEMBERSHIP_PRESETS.lan);
     let message: StreamMessage | undefined;
@@ -152,10 +152,10 @@ test("a part handed over as it is says what its bytes say, also behind bytes", (
     const { join, rows } = message;
     return [join, rows.map(({ name, addr, port, state }) => ({ name, addr, port, state }))];
   };
-  const asBytes = told(() => false);
-  expect(told(() => true)).toEqual(asBytes);
-  expect(told((_, i) => i === 1)).toEqual(asBytes);
-  expect(told((_, i) => i !== 1)).toEqual(asBytes);
+  const asBytes = reported(() => false);
+  expect(reported(() => true)).toEqual(asBytes);
+  expect(reported((_, i) => i === 1)).toEqual(asBytes);
+  expect(reported((_, i) => i !== 1)).toEqual(asBytes);
 });
 
 test("a part that comes where none may begin is refused as its bytes are", () => {

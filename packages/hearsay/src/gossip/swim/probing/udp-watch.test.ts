@@ -59,8 +59,8 @@ describe("datagrams that get lost", () => {
     for (const at of [0, 2000]) {
       rescue(b, at);
       watch.handleTrial(b, SEQ);
-      const told = acked(SEQ, at + 1000).includes(`udpRestored b at ${at + 1000}`);
-      expect(told).toBe(at === 0);
+      const reported = acked(SEQ, at + 1000).includes(`udpRestored b at ${at + 1000}`);
+      expect(reported).toBe(at === 0);
     }
   });
 

@@ -121,9 +121,9 @@ export class ClaimsScene {
   }
 
   rumour(node: string, incarnation: number, state: "suspect" | "dead"): string[] {
-    const told = { via: "pushPull", address: addressOf("d") } as const;
+    const reported = { via: "pushPull", address: addressOf("d") } as const;
     const claim = { node, incarnation: incarnation as Incarnation };
-    return this.#run(() => this.claims.handleStateRow(claim, state, told));
+    return this.#run(() => this.claims.handleStateRow(claim, state, reported));
   }
 
   /** The member that was pinged last answers. */
@@ -166,14 +166,14 @@ export class ClaimsScene {
   }
 
   hear(claim: Alive | Suspect | Dead): void {
-    const told = { via: "gossip", address: addressOf("c") } as const;
+    const reported = { via: "gossip", address: addressOf("c") } as const;
     switch (claim.type) {
       case "alive":
-        return this.claims.handleAlive(claim, told);
+        return this.claims.handleAlive(claim, reported);
       case "suspect":
-        return this.claims.handleSuspect(claim, told);
+        return this.claims.handleSuspect(claim, reported);
       case "dead":
-        return this.claims.handleDead(claim, told);
+        return this.claims.handleDead(claim, reported);
     }
   }
 
@@ -202,9 +202,9 @@ export class ClaimsScene {
   }
 
   notify(event: NodeEvent): void {
-    const told = event as MembershipEvent;
-    this.events.push(told);
-    this.#lines.push(`event ${told.type} ${told.member.name} (${told.reason.type})`);
+    const reported = event as MembershipEvent;
+    this.events.push(reported);
+    this.#lines.push(`event ${reported.type} ${reported.member.name} (${reported.reason.type})`);
   }
 
   signal(signal: NodeSignal): void {

@@ -2,7 +2,7 @@
  * Reads and watches the pods of one namespace.
  * @module
  */
-import { cutText, MINUTE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
+import { truncateText, MINUTE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import { KubernetesApi, OversizedAnswer } from "../services/kubernetes-api.ts";
 import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
@@ -287,7 +287,7 @@ export class Pods {
     };
     return new ServiceFailure({
       expected: `pods of the namespace ${this.#namespace}`,
-      received: `status ${status} (${cutText(detail, 300)})`,
+      received: `status ${status} (${truncateText(detail, 300)})`,
       remedy: remedies[status] ?? "check the health of the API server",
     });
   }

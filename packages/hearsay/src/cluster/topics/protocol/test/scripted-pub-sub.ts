@@ -57,7 +57,7 @@ export class ScriptedPubSub {
     },
     drop: (reason: string) => this.#lines.push(`drop ${reason}`),
     flush: (peer: number) => this.#lines.push(`${peer}: flush`),
-    expect: (peer: number, isOn: boolean) => this.#lines.push(`${peer}: expect ${isOn}`),
+    expect: (peer: number, isEnabled: boolean) => this.#lines.push(`${peer}: expect ${isEnabled}`),
     signalDirectory: (input: object) => this.#lines.push(Object.values(input).join(" ")),
     silentSince: (peer: number) => this.unacknowledged.get(peer) ?? NEVER,
     transferMs: () => this.transferMs,

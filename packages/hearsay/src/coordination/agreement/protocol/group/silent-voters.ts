@@ -49,8 +49,8 @@ export function keepSilentVoters(
   const ranked = [...new Set([...silent.filter(isBack), ...brief, ...silent])];
   const fewest = Math.max(0, ENOUGH_VOTERS - active.size);
   // Each new voter takes the place of a silent voter.
-  const most = Math.min(brief.length, voters.length - active.size);
-  for (let count = most; count > fewest; count--) {
+  const max = Math.min(brief.length, voters.length - active.size);
+  for (let count = max; count > fewest; count--) {
     const view = withVotes(proposed, ranked.slice(0, count));
     const present = view.filter(({ isVoter }) => isVoter).map(({ voterId }) => active.has(voterId));
     // After a departure, there may be too few active voters to form a quorum with this many silent

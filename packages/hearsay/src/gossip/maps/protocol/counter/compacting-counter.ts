@@ -245,8 +245,8 @@ function totalOfRow({ key, number, value }: Row<number>): Total | undefined {
  * up.
  */
 function emptyingRow(row: Row<number>, nowMs: number): Row<number> | undefined {
-  const least = isEmptied(row) ? row.number : row.number + 1;
-  const number = Math.ceil(least / EMPTYING_STEP) * EMPTYING_STEP;
+  const min = isEmptied(row) ? row.number : row.number + 1;
+  const number = Math.ceil(min / EMPTYING_STEP) * EMPTYING_STEP;
   if (number >= Number.MAX_SAFE_INTEGER) return undefined;
   return emptiedRow({ replica: row.key, number, arrived: nowMs });
 }

@@ -44,8 +44,8 @@ export function readStoreName(store: string): { kind: KindNames; name: string } 
 export function checkStoreName(kind: KindNames, name: unknown): asserts name is string {
   if (isName(kind, name)) return;
   const option = kind.label === "set" || kind.label === "counter" ? kind.label : "map";
-  const most = MAX_STORE_NAME - kind.prefix.length;
-  const expected = `a string of 1 to ${most} bytes that does not begin with ${MARK}`;
+  const max = MAX_STORE_NAME - kind.prefix.length;
+  const expected = `a string of 1 to ${max} bytes that does not begin with ${MARK}`;
   throw optionError(option, expected, name);
 }
 

@@ -43,9 +43,9 @@ export class Connection {
   }
 
   /** Returns the number of round trips. */
-  run(most = 100, afterEach: () => void = () => {}): number {
+  run(max = 100, afterEach: () => void = () => {}): number {
     let trips = 0;
-    for (; !this.isQuiet && trips < most; trips++) {
+    for (; !this.isQuiet && trips < max; trips++) {
       for (const side of [1, 0] as const) {
         while (this.queues[side].length > 0) {
           this.deliver(side);

@@ -7,6 +7,6 @@
  * Truncates `text` to at most `units` UTF-16 code units. A lone surrogate is replaced with U+FFFD,
  * because no message can encode it.
  */
-export function cutText(text: string, units: number): string {
+export function truncateText(text: string, units: number): string {
   return text.slice(0, units).replaceAll(/[\uD800-\uDFFF]/gu, "\uFFFD");
 }
