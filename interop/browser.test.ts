@@ -18,9 +18,9 @@ test.skipIf(lacksChromium)(
         ["stormStory", "bytes", 1],
         ["stormStory", "objects", 1],
       ] as const;
-      const there = await browser.page.evaluate((told) => {
+      const there = await browser.page.evaluate((reported) => {
         const { story } = globalThis as unknown as { story: Record<string, Story> };
-        return told.map(([name, ...args]) => story[name]?.(...args) ?? "");
+        return reported.map(([name, ...args]) => story[name]?.(...args) ?? "");
       }, stories);
       const here = [
         clusterStory("bytes", 1),

@@ -56,10 +56,10 @@ class Site {
 
   /** Injects a fault while each instance has requests in flight. */
   async underLoad(fault: () => Promise<void>): Promise<void> {
-    let isOver = false;
+    let isFinished = false;
     const browse = async (instance: Instance): Promise<void> => {
       const { child } = instance;
-      const isRunning = (): boolean => !isOver && (child.exitCode ?? child.signalCode) === null;
+      const isRunning = (): boolean => !isFinished && (child.exitCode ?? child.signalCode) === null;
       // A fault makes requests fail. `progress` checks that they succeed again.
       while (isRunning()) await this.#visit(instance).catch(() => {});
     };
@@ -68,7 +68,7 @@ class Site {
       await this.progress();
       await fault();
     } finally {
-      isOver = true;
+      isFinished = true;
       await Promise.all(browsers);
     }
   }

@@ -463,7 +463,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     [1100, 360, 2400],
   ])(
     "stays short when a third of %i members die, at %i pixels, and is used by keyboard alone",
-    async (count, width, mostHeight) => {
+    async (count, width, maxHeight) => {
       const members = zonedMembers(count, true);
       const agent = await SmallAgent.start(members);
       try {
@@ -478,7 +478,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
         ]`);
         const [pageWidth, height, lines = 0, cutNames] = sizes;
         expect([pageWidth, Math.round(lines), cutNames]).toEqual([width, 1, 0]);
-        expect(height).toBeLessThan(mostHeight);
+        expect(height).toBeLessThan(maxHeight);
         expect(await seriousFindings()).toEqual([]);
         const { name } = members[57] as SmallMember;
         await page.getByRole("searchbox").focus();

@@ -110,9 +110,9 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
 
   test("without a Role in the namespace, the error names the verbs", async () => {
     const arbiter = connect({ namespace: "default" });
-    const cure = failure("get, create and update on leases");
-    await expect(arbiter.read("a")).rejects.toMatchObject(cure);
-    await expect(arbiter.swap("a", undefined, "1")).rejects.toMatchObject(cure);
+    const remedy = failure("get, create and update on leases");
+    await expect(arbiter.read("a")).rejects.toMatchObject(remedy);
+    await expect(arbiter.swap("a", undefined, "1")).rejects.toMatchObject(remedy);
   });
 
   test("with an exceeded quota of Leases, the error names the quota and no Role", async () => {

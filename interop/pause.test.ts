@@ -117,9 +117,9 @@ async function pause(
  * Only the sleeper may have been missed. If another member was, the message shows everything that
  * was reported about it.
  */
-function expectOnly(sleeper: string, told: readonly Told[] = []): void {
-  if (isNightly) expect(told.filter(({ about }) => about !== sleeper)).toEqual([]);
-  expect(told.map(({ about }) => about)).toContain(sleeper);
+function expectOnly(sleeper: string, reported: readonly Told[] = []): void {
+  if (isNightly) expect(reported.filter(({ about }) => about !== sleeper)).toEqual([]);
+  expect(reported.map(({ about }) => about)).toContain(sleeper);
 }
 
 /**
@@ -127,8 +127,8 @@ function expectOnly(sleeper: string, told: readonly Told[] = []): void {
  * Suspicions by Serf alone do not count: they are common on a busy machine and after a pause, and
  * are refuted.
  */
-function blamed(told: readonly Told[] = []): Told[] {
-  return told.filter(({ type, reason }) => type === "fail" || reason === "probeFailed");
+function blamed(reported: readonly Told[] = []): Told[] {
+  return reported.filter(({ type, reason }) => type === "fail" || reason === "probeFailed");
 }
 
 describe.concurrent("stopped and going on", () => {

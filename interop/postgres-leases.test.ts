@@ -14,7 +14,7 @@ import { PostgresServer } from "./test/postgres-server.mjs";
 type Arbiter = Services["arbiter"];
 
 const old = await previousPostgres();
-const PATIENCE = { timeout: 60_000 };
+const TIMEOUT = { timeout: 60_000 };
 
 let prefixes = 0;
 function freshNames(count: number): string[] {
@@ -212,7 +212,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     for (const name of names) {
       node.single(name, ({ signal }) => (signals.set(name, signal), once(signal, "abort")));
     }
-    await expect.poll(() => signals.size, PATIENCE).toBe(100);
+    await expect.poll(() => signals.size, TIMEOUT).toBe(100);
     const runs = new Map(signals);
     const [locked = "", other = ""] = names;
     const round = async (): Promise<number> =>
@@ -222,7 +222,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
       ).round;
     const [roundBefore, statementsBefore] = [await round(), statements];
     await inTransaction("SELECT FROM hearsay_arbiter WHERE name = $1 FOR UPDATE", [locked]);
-    await expect.poll(() => runs.get(locked)?.aborted, PATIENCE).toBe(true);
+    await expect.poll(() => runs.get(locked)?.aborted, TIMEOUT).toBe(true);
     expect(names.filter((name) => runs.get(name)?.aborted)).toEqual([locked]);
     expect((statements - statementsBefore) / ((await round()) - roundBefore)).toBeLessThan(20);
   });

@@ -13,7 +13,7 @@ import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
 import { PostgresServer } from "./test/postgres-server.mjs";
 
 const STALLED = "still runs them after their timeout";
-const PATIENCE = { timeout: 60_000 };
+const TIMEOUT = { timeout: 60_000 };
 
 /** Writes 10 keys at once, and resolves with the messages of the writes that fail. */
 async function burst({ rows }: Services, timeoutMs = 400): Promise<string> {
@@ -85,15 +85,15 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     ["an absent standby", "a query function"],
   ] as const)("with %s, %s leaves few statements on the server", async (stall, source) => {
     const services = postgres(sources[source]()).connect("shop");
-    await expect.poll(() => burst(services), PATIENCE).toBe("");
+    await expect.poll(() => burst(services), TIMEOUT).toBe("");
     const end = await stalls[stall]();
     try {
-      await expect.poll(() => burst(services), PATIENCE).toContain(STALLED);
+      await expect.poll(() => burst(services), TIMEOUT).toContain(STALLED);
       const before = await waiting();
       expect(before).toBeGreaterThan(0);
       expect(before).toBeLessThanOrEqual(4);
       // Time does not matter: only the server's list lets further statements through.
-      await expect.poll(() => burst(services), PATIENCE).toContain(STALLED);
+      await expect.poll(() => burst(services), TIMEOUT).toContain(STALLED);
       const refused = services.rows.write([put("refused")]);
       await expect(refused).rejects.toMatchObject({ code: "ERR_DATABASE", mayHaveRun: false });
       expect(await waiting()).toBe(before);
@@ -102,11 +102,11 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
         stall === "a locked table"
           ? services.arbiter.swap(crypto.randomUUID(), undefined, "")
           : keysOf(services);
-      await expect.poll(unaffected, PATIENCE).toBeDefined();
+      await expect.poll(unaffected, TIMEOUT).toBeDefined();
     } finally {
       await end();
     }
-    await expect.poll(() => burst(services), PATIENCE).toBe("");
+    await expect.poll(() => burst(services), TIMEOUT).toBe("");
   });
 
   test("a locked table of maps stops no job of two nodes that share a pool", async () => {
@@ -126,7 +126,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
         return map;
       }),
     );
-    await expect.poll(() => signals, PATIENCE).toHaveLength(2);
+    await expect.poll(() => signals, TIMEOUT).toHaveLength(2);
     const renewals = async (): Promise<number> => {
       const rounds = "substring(value FROM '\"round\":(\\d+)')::int";
       return (await admin.query(`SELECT min(${rounds}) FROM hearsay_arbiter WHERE name = 'job'`))
@@ -139,7 +139,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     try {
       // A lease lasts ten rounds.
       const before = await renewals();
-      await expect.poll(renewals, PATIENCE).toBeGreaterThan(before + 20);
+      await expect.poll(renewals, TIMEOUT).toBeGreaterThan(before + 20);
       expect(await waiting()).toBeGreaterThan(0);
       expect(signals.map(({ aborted }) => aborted)).toEqual([false, false]);
     } finally {
@@ -170,7 +170,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
         each.rows.write([put(crypto.randomUUID())]),
       ]);
       try {
-        await expect.poll(waiting, PATIENCE).toBe(ofMaps);
+        await expect.poll(waiting, TIMEOUT).toBe(ofMaps);
         expect(await one.arbiter.swap(crypto.randomUUID(), undefined, "")).toBeDefined();
         expect(await waiting()).toBe(ofMaps);
       } finally {
@@ -183,7 +183,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
   test("maps and leases take turns on a pool of one connection", async () => {
     const services = postgres(poolWith({ max: 1 })).connect("shop");
     const swap = services.arbiter.swap(crypto.randomUUID(), undefined, "");
-    expect(await Promise.all([burst(services, PATIENCE.timeout), swap])).toEqual([
+    expect(await Promise.all([burst(services, TIMEOUT.timeout), swap])).toEqual([
       "",
       expect.any(String),
     ]);
@@ -209,12 +209,12 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
           ? asFunction(poolWith({ port }))
           : poolWith({ port, query_timeout: 0 }),
       ).connect("shop");
-      expect(await burst(services, PATIENCE.timeout)).toBe("");
+      expect(await burst(services, TIMEOUT.timeout)).toBe("");
 
       // The server keeps these connections open, but they carry no more data.
       for (const socket of sockets) socket.unpipe();
       expect(await burst(services)).toContain("timeout");
-      await expect.poll(() => burst(services), PATIENCE).toBe("");
+      await expect.poll(() => burst(services), TIMEOUT).toBe("");
     },
   );
 });

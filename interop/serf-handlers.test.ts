@@ -14,7 +14,7 @@ import { lacksSerf, queryUntil, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
 /** Both hold changes of members for up to three seconds. What gossip misses comes with a state exchange, every 30 s. */
-const TOLD_MS = 45_000;
+const DELIVERY_MS = 45_000;
 
 describe.skipIf(lacksSerf)("event handlers", () => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-handlers-"));
@@ -41,16 +41,16 @@ describe.skipIf(lacksSerf)("event handlers", () => {
 
   /** Both have written down as many runs, and the same. */
   const areSame = async (what: string, words: string): Promise<void> => {
-    await until(`both handlers have ${words}`, TOLD_MS, () => {
+    await until(`both handlers have ${words}`, DELIVERY_MS, () => {
       return ["theirs", "ours"].every((name) => runs(name).some((run) => run.includes(words)));
     });
     // One of the handlers may still be writing.
-    await vi.waitFor(() => expect(runs("ours"), what).toEqual(runs("theirs")), TOLD_MS);
+    await vi.waitFor(() => expect(runs("ours"), what).toEqual(runs("theirs")), DELIVERY_MS);
   };
 
   /** Waits until the handlers of agents have run for the joins of these members, and have ended. */
   const haveJoined = (members: Record<string, readonly string[]>): Promise<number> => {
-    return until("the handlers have the joins", TOLD_MS, async () => {
+    return until("the handlers have the joins", DELIVERY_MS, async () => {
       return Object.entries(members).every(([name, joined]) => {
         const text = readFileSync(join(folder, name), "utf8");
         return text.endsWith("\n.\n") && joined.every((one) => text.includes(`\n${one}\t`));
@@ -74,7 +74,7 @@ describe.skipIf(lacksSerf)("event handlers", () => {
     await until("ours runs", 20_000, () => ours.stdout.includes(bind));
     await haveJoined({ theirs: ["theirs"], ours: ["ours"] });
     await Promise.all([theirs.join(other.address), theirs.join(bind)]);
-    await until("all know all", TOLD_MS, async () => (await other.members()).length === 3);
+    await until("all know all", DELIVERY_MS, async () => (await other.members()).length === 3);
     await haveJoined({ theirs: ["other", "ours"], ours: ["other", "theirs"] });
     for (const name of ["theirs", "ours"]) rmSync(join(folder, name));
   });

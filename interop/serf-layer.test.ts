@@ -15,7 +15,7 @@ import { until } from "./test/until.ts";
  * Gossip can miss a member, which then gets the news with a state exchange. A Serf agent begins its first one after 30 to 60 s, and
  * the news may need two.
  */
-const TOLD_MS = 100_000;
+const DELIVERY_MS = 100_000;
 
 /** With the profile `local`, Serf sends each message only twice. */
 const FLAGS = ["-profile=lan", "-event-handler=query:load=echo $SERF_SELF_NAME"];
@@ -42,7 +42,7 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
       node.serf.on("query", (query) => void query.respond(name));
     }
     const all = [...theirs, ...ours];
-    await until("all list all", TOLD_MS, async () => {
+    await until("all list all", DELIVERY_MS, async () => {
       const views = await Promise.all(all.map(listed));
       return views.every((list) => list.filter((row) => row.endsWith(" alive")).length === 6);
     });
@@ -65,7 +65,7 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
       ...theirs.map((agent) => agent.userEvents),
       ...ours.map((node) => heard.get(node.name) ?? []),
     ];
-    const ms = await until("all have all events", TOLD_MS, () => {
+    const ms = await until("all have all events", DELIVERY_MS, () => {
       return received().every((list) => list.length >= names.length);
     });
     console.log(`the last of ${names.length} events was everywhere after ${ms.toFixed(0)} ms`);
@@ -84,7 +84,7 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
       asked.push(query.name);
       void query.respond("ours");
     });
-    await until("serf lists ours", TOLD_MS, async () => (await agent.members()).length === 2);
+    await until("serf lists ours", DELIVERY_MS, async () => (await agent.members()).length === 2);
     const [ourAnswer, theirAnswer] = [
       "Response from 'ours': ours\n",
       "Response from 'serf': serf\n",
@@ -121,13 +121,13 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
     await theirs[0]!.forceLeave("ours-1");
     await probing(ours, 1000);
     for (const agent of theirs) {
-      await until(`${agent.name} lists ours-1 alive`, TOLD_MS, async () => {
+      await until(`${agent.name} lists ours-1 alive`, DELIVERY_MS, async () => {
         return (await agent.member("ours-1"))?.status === "alive";
       });
     }
     await until(
       "ours-2 lists it alive",
-      TOLD_MS,
+      DELIVERY_MS,
       () => ours[1]!.member("ours-1")?.state === "alive",
     );
   });
@@ -139,7 +139,7 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
     await theirs[2]!.leave();
     theirs.splice(2, 1);
     for (const member of [...theirs, ...ours]) {
-      await until(`${member.name} lists both as left`, TOLD_MS, async () => {
+      await until(`${member.name} lists both as left`, DELIVERY_MS, async () => {
         const rows = await listed(member);
         return rows.includes("ours-3 left") && rows.includes("serf-3 left");
       });
@@ -164,7 +164,7 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
     await agent.forceLeave("ours-2");
     await node.forceLeave("serf-2");
     for (const member of [agent, node]) {
-      await until(`${member.name} lists both as left`, TOLD_MS, async () => {
+      await until(`${member.name} lists both as left`, DELIVERY_MS, async () => {
         const rows = await listed(member);
         return rows.includes("ours-2 left") && rows.includes("serf-2 left");
       });

@@ -26,7 +26,7 @@ const DETECTION_MS = (2 * 5 - 1) * 1000 + 1000 + 24_000 + 2000;
  * arrived by gossip. The bound allows for three state exchanges, one every 15 s.
  */
 const PROFILE = "-profile=lan";
-const TOLD_MS = 45_000;
+const DELIVERY_MS = 45_000;
 
 describe.skipIf(lacksSerf)("beside serf agents", () => {
   let first: SerfAgent;
@@ -102,7 +102,7 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
   test("a change of tags on our side is seen by both of theirs", async () => {
     await ours.setTags({ role: "cache", zone: "c" });
     for (const agent of [first, second]) {
-      await until(`${agent.name} sees the new tags`, TOLD_MS, async () => {
+      await until(`${agent.name} sees the new tags`, DELIVERY_MS, async () => {
         return (await agent.member("ours-1"))?.tags["zone"] === "c";
       });
     }
@@ -113,14 +113,14 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
     await first.setTag("disk", "ssd");
     await first.deleteTag("dc");
     const changed = { role: "archive", disk: "ssd" };
-    const told = (): Record<string, string> =>
+    const reported = (): Record<string, string> =>
       Object.fromEntries(ours.member("serf-1")?.tags ?? []);
-    await until("ours-1 sees the new tags", TOLD_MS, () => {
-      return "disk" in told() && !("dc" in told());
+    await until("ours-1 sees the new tags", DELIVERY_MS, () => {
+      return "disk" in reported() && !("dc" in reported());
     });
-    expect(told()).toEqual(changed);
+    expect(reported()).toEqual(changed);
     expect(events).toContain("update serf-1");
-    await until("so does serf-2", TOLD_MS, async () => {
+    await until("so does serf-2", DELIVERY_MS, async () => {
       return (await second.member("serf-1"))?.tags["dc"] === undefined;
     });
   });
@@ -150,9 +150,13 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
 
   test("a graceful leave of theirs reads left at ours", async () => {
     const third = await SerfAgent.start("serf-3", {}, PROFILE, `-join=${first.address}`);
-    await until("ours lists serf-3", TOLD_MS, () => ours.member("serf-3")?.state === "alive");
+    await until("ours lists serf-3", DELIVERY_MS, () => ours.member("serf-3")?.state === "alive");
     await third.leave();
-    await until("ours sees serf-3 left", TOLD_MS, () => ours.member("serf-3")?.state === "left");
+    await until(
+      "ours sees serf-3 left",
+      DELIVERY_MS,
+      () => ours.member("serf-3")?.state === "left",
+    );
     expect(events).toContain("leave serf-3");
     third.kill();
   });

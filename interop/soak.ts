@@ -161,7 +161,7 @@ class Soak {
     const deaths = { serf: after.serf - before.serf, ours: after.ours - before.ours };
     const outcome = { fault, ms, gaveUp, deaths };
     this.outcomes.push(outcome);
-    console.log(`${this.name}: ${fault}: ${told([outcome], this.kinds)}`);
+    console.log(`${this.name}: ${fault}: ${reported([outcome], this.kinds)}`);
     if (gaveUp) await this.#startAnew();
   }
 
@@ -178,7 +178,7 @@ class Soak {
 }
 
 /** Formats the outcomes of the same fault in several rounds. */
-function told(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
+function reported(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
   const whole = outcomes.filter(({ gaveUp }) => !gaveUp);
   const times = Object.keys(whole[0]?.ms ?? {}).map((what) => {
     return `${what}: ${spread(whole.map(({ ms }) => (ms[what] ?? NaN) / 1000))} s`;
@@ -194,15 +194,15 @@ function told(outcomes: readonly Outcome[], kinds: readonly Kind[]): string {
 function spread(values: readonly number[]): string {
   const sorted = values.toSorted((a, b) => a - b);
   const text = (value = NaN): string => String(Number(value.toFixed(1)));
-  const [least, median, most] = [0, sorted.length >> 1, sorted.length - 1].map((i) => sorted[i]);
-  return least === most ? text(median) : `${text(median)} (${text(least)}..${text(most)})`;
+  const [min, median, max] = [0, sorted.length >> 1, sorted.length - 1].map((i) => sorted[i]);
+  return min === max ? text(median) : `${text(median)} (${text(min)}..${text(max)})`;
 }
 
 function report(mixed: Soak, alone: Soak): string {
   const faults = [...new Set(mixed.outcomes.map(({ fault }) => fault))];
   const cell = ({ outcomes, kinds }: Soak, fault: string): string => {
     const same = outcomes.filter((outcome) => outcome.fault === fault);
-    return same.length === 0 ? "" : told(same, kinds);
+    return same.length === 0 ? "" : reported(same, kinds);
   };
   const rows = faults.map(
     (fault) => `| ${fault} | ${cell(mixed, fault)} | ${cell(alone, fault)} |`,

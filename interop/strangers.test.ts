@@ -18,7 +18,7 @@ import { until } from "./test/until.ts";
 const cluster = new MixedCluster();
 const troubles: Error[] = [];
 /** The troubles that it reports. */
-const told: string[] = [];
+const reported: string[] = [];
 
 afterEach(() => cluster.end());
 
@@ -32,7 +32,8 @@ async function host(key?: string): Promise<{ ours: HearsayNode; agent: SerfAgent
   const agent = await cluster.agent("serf", {}, ...(key === undefined ? [] : [`-encrypt=${key}`]));
   const ours = await cluster.node("ours", key === undefined ? {} : { encryption: { keys: [key] } });
   ours.on("trouble", ({ error }) => {
-    if (error instanceof HearsayError && error.code === "ERR_STRANGER") told.push(error.message);
+    if (error instanceof HearsayError && error.code === "ERR_STRANGER")
+      reported.push(error.message);
     else troubles.push(error);
   });
   await ours.join(agent.address);
@@ -100,7 +101,7 @@ describe.skipIf(lacksSerf)("strangers beside serf agents", () => {
     expect(hosts.ours.stats().envelopeDrops["undecryptable"]).toBeGreaterThan(0);
 
     await expectUnharmed(hosts, wrong, wrongAgent);
-    expect(told).toEqual([
+    expect(reported).toEqual([
       expect.stringMatching(
         /^rejected traffic from 127\.0\.0\.1: none of the receiver's keys decrypts it/u,
       ),

@@ -89,14 +89,14 @@ describe("nodes without UDP beside Serf agents", () => {
       await s2.setTag("role", "db");
       await a.setTags({ role: "web" });
       for (const node of ours) {
-        const told = (): boolean => node.member("s2")?.tags.get("role") === "db";
-        await until(`${node.name} hears of Serf's tag`, 10_000, told);
+        const reported = (): boolean => node.member("s2")?.tags.get("role") === "db";
+        await until(`${node.name} hears of Serf's tag`, 10_000, reported);
       }
       for (const agent of serfs) {
-        const told = async (): Promise<boolean> => {
+        const reported = async (): Promise<boolean> => {
           return (await agent.member("a"))?.tags["role"] === "web";
         };
-        await until(`${agent.name} hears of our tag`, 10_000, told);
+        await until(`${agent.name} hears of our tag`, 10_000, reported);
       }
       await until("s1 answers a ping", 0, async () => (await a.ping("s1")).rttMs > 0);
       // Long enough for every member to be probed by every other, several times.

@@ -36,10 +36,10 @@ describe.skipIf(lacksSerf).each(["randomLinks", "hyparview"] as const)(
     afterAll(() => cluster.end());
 
     test("reach all of ours, small and large, and no agent logs a warning or an error", async () => {
-      const heard = new Map(ours.map(({ name }) => [name, 0]));
+      const received = new Map(ours.map(({ name }) => [name, 0]));
       for (const node of ours) {
         node.topic<Uint8Array>("news", { encoding: bytesEncoding }).subscribe(({ value }) => {
-          heard.set(node.name, (heard.get(node.name) as number) + value.length);
+          received.set(node.name, (received.get(node.name) as number) + value.length);
         });
       }
       // Only floods start the overlay.
@@ -56,7 +56,7 @@ describe.skipIf(lacksSerf).each(["randomLinks", "hyparview"] as const)(
       }
       const total = sizes.reduce((sum, size) => sum + size, 0);
       await until("all of ours have heard it all", 15_000, () => {
-        return [...heard.values()].every((bytes) => bytes === total);
+        return [...received.values()].every((bytes) => bytes === total);
       });
       // Two more rounds of probes and gossip, in which an error would show.
       await probing(ours, 3000);

@@ -59,20 +59,20 @@ test.runIf(isNightly && !lacksNamespaces)(
       expect(network.counted()).toBeGreaterThan(0);
       // One probe is saved by TCP. From then on all packets use TCP, so no further one fails.
       expect(await rescues()).toBe(1);
-      const toldOf = (event: string): (string | undefined)[] => {
+      const reportedOf = (event: string): (string | undefined)[] => {
         return node.told.filter(({ type }) => type === event).map(({ about }) => about);
       };
-      expect(toldOf("udpBlocked")).toEqual(["agent"]);
+      expect(reportedOf("udpBlocked")).toEqual(["agent"]);
       const sentence = "udpBlocked  node  it answers over TCP, but not over UDP";
       expect(monitor.stdout.split(sentence)).toHaveLength(2);
       const tags = hearsay("tags", "--set", "role=web");
       await until("the agent has a tag", 10_000, () => tags.status === 0);
-      await until("the node hears of it", 5000, () => toldOf("update").includes("agent"));
-      expect(toldOf("udpRestored")).toEqual([]);
+      await until("the node hears of it", 5000, () => reportedOf("update").includes("agent"));
+      expect(reportedOf("udpRestored")).toEqual([]);
 
       network.rules();
       await until("the node knows that it is over", 5 * ROUNDS_MS, () => {
-        return toldOf("udpRestored").includes("agent");
+        return reportedOf("udpRestored").includes("agent");
       });
       const over = "udpRestored  node  it answers over UDP again";
       await until("the agent knows it", 5 * ROUNDS_MS, () => monitor.stdout.includes(over));

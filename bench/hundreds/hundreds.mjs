@@ -26,7 +26,7 @@ import { SocketStage, VirtualStage } from "./hundreds-stages.mjs";
 import { printMachine, table, variantAsked } from "../harness/measure.mjs";
 
 const FAULTS = ["loss", "repeat", "write", "job"];
-const LEAST_NODES = 10;
+const MIN_NODES = 10;
 const SEEDS = 3;
 /**
  * The number of nodes on real sockets per process. If each has a link to each of 200 members, they
@@ -44,7 +44,7 @@ const SETTLING_MS = 10_000;
 const STEADY_MS = 15_000;
 const CUT_MS = 30_000;
 /** Anything that has not happened after this timeout counts as lost. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 /** The work of a round is spread over this many points in time. */
 const BEATS = 10;
 /** Many nodes share one heap, so the heap is larger than a single node would need. */
@@ -66,7 +66,7 @@ class Trial {
   #placed = [];
   #names = 0;
   #hasStarted = false;
-  #isOver = false;
+  #isFinished = false;
 
   constructor(stage, sites, size, { replaced, workers, roundMs, restMs }) {
     this.#stage = stage;
@@ -100,7 +100,7 @@ class Trial {
       // A large run takes a long time, so print each phase as soon as it ends.
       console.error(`${this.#size} nodes: ${JSON.stringify(rows.at(-1))}`);
     }
-    this.#isOver = true;
+    this.#isFinished = true;
     await working;
     const { counts, violations } = await this.#check();
     return { rows, counts, violations };
@@ -110,7 +110,7 @@ class Trial {
    * This loop does not wait for the sites, so that a slow site does not reduce the rate of work.
    */
   async #work() {
-    for (let beat = 0; !this.#isOver; beat++) {
+    for (let beat = 0; !this.#isFinished; beat++) {
       await this.#stage.sleep(this.#roundMs / BEATS);
       const isRound = beat % BEATS === 0;
       if (isRound) void this.#atAll((site) => site.sample());
@@ -167,7 +167,7 @@ class Trial {
     await this.#stage.sleep(SETTLING_MS);
   }
 
-  /** Returns the ledger as soon as nothing is missing, or after `PATIENCE_MS`. */
+  /** Returns the ledger as soon as nothing is missing, or after `TIMEOUT_MS`. */
   async #check() {
     await this.#atAll((site) => site.rest());
     let ledger;
@@ -205,9 +205,9 @@ class Trial {
     this.#note("violate", "waited in vain", `all nodes see each other after ${after}`);
   }
 
-  /** Polls the condition for up to `PATIENCE_MS`, and returns whether it became true. */
+  /** Polls the condition for up to `TIMEOUT_MS`, and returns whether it became true. */
   async #until(holds) {
-    const end = this.#stage.now() + PATIENCE_MS;
+    const end = this.#stage.now() + TIMEOUT_MS;
     while (!(await holds())) {
       if (this.#stage.now() > end) return false;
       await this.#stage.sleep(500);
@@ -243,8 +243,8 @@ function scattered(count, size) {
   return Array.from({ length }, (_, i) => Math.floor((i * size) / length));
 }
 
-function wavesOf(places, most) {
-  const length = Math.max(WAVES, Math.ceil(places.length / most));
+function wavesOf(places, max) {
+  const length = Math.max(WAVES, Math.ceil(places.length / max));
   return Array.from({ length }, (_, wave) => {
     return places.filter((_place, i) => Math.floor((i * length) / places.length) === wave);
   });
@@ -282,13 +282,13 @@ function lead() {
     ...(virtual ?? (isDefault ? [10, 100, 500] : [])).map((size) => `${size} virtual`),
     ...(sockets ?? (isDefault ? [200] : [])).map((size) => `${size} sockets`),
   ];
-  const isSize = (variant) => /^\d+ /u.test(variant) && Number.parseInt(variant) >= LEAST_NODES;
+  const isSize = (variant) => /^\d+ /u.test(variant) && Number.parseInt(variant) >= MIN_NODES;
   const areCounts = [replaced, workers].every((count) => /^(all|[1-9]\d*)$/u.test(count));
   const areFaults = faults.every((one) => FAULTS.includes(one));
   const areTimes = roundMs > 0 && restMs >= 0;
   if (args.length > 0 || !variants.every(isSize) || !areCounts || !areFaults || !areTimes) {
     console.error(
-      `expected --virtual or --sockets with sizes of at least ${LEAST_NODES}, --replaced or --workers with a number or all, --every or --rest with seconds, --seed, or --plant with ${FAULTS.join(",")}; got ${process.argv.slice(2).join(" ")}`,
+      `expected --virtual or --sockets with sizes of at least ${MIN_NODES}, --replaced or --workers with a number or all, --every or --rest with seconds, --seed, or --plant with ${FAULTS.join(",")}; got ${process.argv.slice(2).join(" ")}`,
     );
     process.exit(2);
   }

@@ -209,7 +209,7 @@ function answersOfChild() {
       const { user, system } = process.cpuUsage();
       return { cpu: user + system };
     },
-    async run({ act, atOnce, bytes, seconds = 0, calls: least = 0 }) {
+    async run({ act, atOnce, bytes, seconds = 0, calls: min = 0 }) {
       const keys = Array.from({ length: KEYS }, (_, i) => `key ${i}`);
       const value = Buffer.alloc(bytes, 1);
       if (act === "get") for (const key of keys) await client.set(key, value);
@@ -219,7 +219,7 @@ function answersOfChild() {
       const caller = async () => {
         do {
           for (let i = 0; i < BATCH; i++) await client[act](keys[calls++ % KEYS], value);
-        } while (milliseconds() < end || calls < least);
+        } while (milliseconds() < end || calls < min);
       };
       await Promise.all(Array.from({ length: atOnce }, caller));
       return { calls, ms: milliseconds() - startedAt };

@@ -49,7 +49,7 @@ import { median, printMachine, quantile, spread, table } from "../harness/measur
 
 const MESSAGE_BYTES = 64;
 const MESSAGE_GAP_MS = 200;
-const PATIENCE_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 /** An idle node sends one ping and one ack per second. */
 const PACKETS_AT_REST = 2;
 
@@ -396,7 +396,7 @@ class Cluster {
 }
 
 async function until(isSo, otherwise) {
-  for (const end = performance.now() + PATIENCE_MS; !isSo(); await sleep(5)) {
+  for (const end = performance.now() + TIMEOUT_MS; !isSo(); await sleep(5)) {
     if (performance.now() > end) throw new Error(otherwise);
   }
 }

@@ -105,12 +105,12 @@ function disturb({ n, troubled, stopMs, cutMs, workMs }, membership, seed) {
     const [turn] = turns;
     if (turn.at >= end) break;
     world.run(turn.at - world.now);
-    const [least, most] = off.has(turn.name) ? [1000, 5000] : (stopMs ?? cutMs);
+    const [min, max] = off.has(turn.name) ? [1000, 5000] : (stopMs ?? cutMs);
     if (!off.delete(turn.name)) off.add(turn.name);
     if (cutMs !== undefined) cut(world, off);
     else if (off.has(turn.name)) world.pause(turn.name);
     else world.resume(turn.name);
-    turn.at += least + rng.below(most - least);
+    turn.at += min + rng.below(max - min);
   }
   world.run(Math.max(0, end - world.now));
   const fails = world.events.slice(since).filter(({ event }) => event.type === "fail");

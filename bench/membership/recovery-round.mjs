@@ -32,7 +32,7 @@ const CASES = {
   partition: {
     hosts: 3,
     hostOf: (i) => i % 3,
-    async run({ hosts, nodes, network }, { partitionMs, patienceMs }) {
+    async run({ hosts, nodes, network }, { partitionMs, timeoutMs }) {
       const last = hosts.length - 1;
       network.isolate(last);
       await sleep(partitionMs);
@@ -43,18 +43,18 @@ const CASES = {
       const reports = await askAll(hosts, { type: "lists" });
       const wasSplit = reports.every(({ lists }) => lists.every((list) => sides.has(list)));
       network.heal();
-      return { seconds: await secondsUntilListed(hosts, nodes, patienceMs), wasSplit };
+      return { seconds: await secondsUntilListed(hosts, nodes, timeoutMs), wasSplit };
     },
   },
   loss: {
     hosts: SURVIVORS + 1,
     hostOf: (i) => Math.min(i, SURVIVORS),
-    async run({ hosts, nodes, network }, { patienceMs }) {
+    async run({ hosts, nodes, network }, { timeoutMs }) {
       // Isolate the host first, so that no TCP reset or ICMP error tells the survivors about the
       // exits.
       network.isolate(SURVIVORS);
       const [seconds] = await Promise.all([
-        secondsUntilListed(hosts.slice(0, SURVIVORS), nodes.slice(0, SURVIVORS), patienceMs),
+        secondsUntilListed(hosts.slice(0, SURVIVORS), nodes.slice(0, SURVIVORS), timeoutMs),
         hosts[SURVIVORS].ask({ type: "killAgents" }).then(() => hosts[SURVIVORS].end("SIGKILL")),
       ]);
       return { seconds };
@@ -64,15 +64,15 @@ const CASES = {
 
 /**
  * Returns the seconds until each node of `hosts` lists exactly `nodes`, or `Infinity` if that takes
- * longer than `patienceMs`.
+ * longer than `timeoutMs`.
  */
-async function secondsUntilListed(hosts, nodes, patienceMs) {
+async function secondsUntilListed(hosts, nodes, timeoutMs) {
   const [since, wanted] = [milliseconds(), listOf(nodes)];
   for (;;) {
     const reports = await askAll(hosts, { type: "lists" });
     const isRight = reports.every(({ lists }) => lists.every((list) => list === wanted));
     const changedAt = Math.max(since, ...reports.map((report) => report.changedAt));
-    if ((isRight ? changedAt : milliseconds()) - since > patienceMs) return Infinity;
+    if ((isRight ? changedAt : milliseconds()) - since > timeoutMs) return Infinity;
     if (isRight && milliseconds() - changedAt >= STABLE_MS) return (changedAt - since) / 1000;
     await sleep(POLL_MS);
   }

@@ -55,9 +55,9 @@ const { values: args } = parseArgs({
   },
 });
 
-function integer(name, least, text = args[name]) {
-  if (/^\d+$/.test(text) && Number(text) >= least) return Number(text);
-  throw new Error(`--${name} must be a whole number of at least ${least}, not "${text}"`);
+function integer(name, min, text = args[name]) {
+  if (/^\d+$/.test(text) && Number(text) >= min) return Number(text);
+  throw new Error(`--${name} must be a whole number of at least ${min}, not "${text}"`);
 }
 
 function choices(name, known) {
@@ -70,7 +70,7 @@ const settings = {
   size: integer("nodes", 4),
   partitionMs: 1000 * integer("partition-seconds", 1),
   startMs: 1000 * integer("start-seconds", 0),
-  patienceMs: 1000 * integer("patience-seconds", 1),
+  timeoutMs: 1000 * integer("patience-seconds", 1),
 };
 const rounds = integer("rounds", 1);
 const systems = choices("systems", ["hearsay", "serf"]);

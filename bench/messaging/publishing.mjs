@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { askAll, milliseconds, sum } from "../harness/children.mjs";
 
 /** How long to wait at the end for messages that are still in flight. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const STAMP_BYTES = 8;
 
 /**
@@ -39,16 +39,16 @@ export class Heard {
 
 /**
  * Polls the child processes until they have received `wanted` messages, or for at most
- * `PATIENCE_MS`. Returns the number of received messages, their latencies, and the CPU time of each
+ * `TIMEOUT_MS`. Returns the number of received messages, their latencies, and the CPU time of each
  * process in µs.
  */
 export async function gather(children, wanted) {
-  const end = milliseconds() + PATIENCE_MS;
+  const end = milliseconds() + TIMEOUT_MS;
   while (sum(await askAll(children, { type: "count" }), "heard") < wanted && milliseconds() < end) {
     await sleep(100);
   }
-  const told = await askAll(children, { type: "tell" });
-  const latencies = Float64Array.from(told.flatMap((one) => one.latencies)).sort();
+  const reported = await askAll(children, { type: "tell" });
+  const latencies = Float64Array.from(reported.flatMap((one) => one.latencies)).sort();
   const quantile = (share) =>
     latencies[Math.min(latencies.length - 1, Math.floor(share * latencies.length))];
   return {
@@ -56,7 +56,7 @@ export async function gather(children, wanted) {
     p50: quantile(0.5),
     p99: quantile(0.99),
     max: quantile(1),
-    cpus: told.map(({ cpu }) => cpu),
+    cpus: reported.map(({ cpu }) => cpu),
   };
 }
 

@@ -26,11 +26,11 @@ async function measure(size) {
   const at = (i) => nodes[i % size];
   const sent = () => nodes.reduce((sum, node) => sum + node.stats().streamBytesSent, 0);
   const waits = [];
-  let heard = 0;
+  let received = 0;
   const open = (i) =>
     at(i)
       .topic(`room:${i}`)
-      .subscribe(() => heard++);
+      .subscribe(() => received++);
   const replace = async (old, i) => {
     const since = cluster.now();
     await at(old).topic(`room:${old}`).close();
@@ -53,7 +53,7 @@ async function measure(size) {
     }
     await Promise.all(replaced);
     const bytes = (sent() - before) / count / size;
-    return { size, memory, bytes, readyMs: Math.max(...waits), lost: count - heard };
+    return { size, memory, bytes, readyMs: Math.max(...waits), lost: count - received };
   });
 }
 

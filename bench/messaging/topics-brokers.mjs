@@ -191,14 +191,14 @@ const systems = {
 
 /** Runs in each child process, and handles the parent's requests. */
 function follow() {
-  const heard = new Heard();
+  const received = new Heard();
   let client;
   serve({
-    ...heard.answers,
+    ...received.answers,
     async start({ system, at, listens, bytes }) {
       client = await systems[system](
         at,
-        listens ? (payload) => heard.hear(payload) : undefined,
+        listens ? (payload) => received.hear(payload) : undefined,
         bytes,
       );
       return { address: client.address };

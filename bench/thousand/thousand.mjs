@@ -28,7 +28,7 @@ const POLL_MS = 250;
 /** The links that are opened during the start phase close within 90 s. */
 const REST_MS = 90_000;
 /** Anything that has not happened after this timeout counts as a failure. */
-const PATIENCE_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 const PARTITION_MS = 60_000;
 const LOW_LIMITS = {
   membership: { maxLost: 4 },
@@ -70,12 +70,12 @@ class Fleet {
 
   /**
    * Resolves with the seconds until the condition holds. Records a failure if that takes longer
-   * than `PATIENCE_MS`.
+   * than `TIMEOUT_MS`.
    */
   async expect(what, holds) {
     const began = this.cluster.now();
     while (!holds()) {
-      if (this.cluster.now() - began > PATIENCE_MS) return void this.fail(what);
+      if (this.cluster.now() - began > TIMEOUT_MS) return void this.fail(what);
       await this.cluster.sleep(POLL_MS);
       if (this.runners() > 1) this.fail("two instances run the job");
     }

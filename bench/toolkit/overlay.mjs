@@ -94,14 +94,14 @@ function cycles() {
   }
   crowd.run(50 * CYCLE_MS);
   lab.phase("50 cycles");
-  let least = 1;
+  let min = 1;
   for (let cycle = 0; cycle < 250; cycle++) {
     for (let i = 0; i < (cycle < 100 ? 50 : 0); i++) {
       crowd.kill(crowd.live[rng.below(crowd.live.length)]);
     }
-    least = Math.min(least, lab.publish(crowd.live[0], CYCLE_MS) / crowd.live.length);
+    min = Math.min(min, lab.publish(crowd.live[0], CYCLE_MS) / crowd.live.length);
   }
-  if (least < 1) throw new Error(`a broadcast reached ${least} of the living alone`);
+  if (min < 1) throw new Error(`a broadcast reached ${min} of the living alone`);
   lab.phase("250 cycles");
   return lab.results();
 }

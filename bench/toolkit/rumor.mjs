@@ -52,7 +52,7 @@ function report(k = "4", ...named) {
 function run(k, size) {
   const config = resolveRumorConfig({ k, intervalMs: CYCLE_MS });
   const [beganAt, cpuAt] = [performance.now(), process.cpuUsage()];
-  let heard = 0;
+  let received = 0;
   let lastEvents = -1;
   let cycles = 0;
   const crowd = new Crowd({
@@ -61,7 +61,7 @@ function run(k, size) {
     tenants: ({ name, oracle }) => [
       new RumorMongering({ name, epoch: 1, sampler: oracle, config }),
     ],
-    onEvent: () => heard++,
+    onEvent: () => received++,
   });
   crowd.command(0, "rumor", { type: "publish", topic: "t", payload: new Uint8Array(8) });
   // The rumor is published in the first round.
@@ -71,7 +71,7 @@ function run(k, size) {
   }
   const { user, system } = process.cpuUsage(cpuAt);
   return {
-    residue: 1 - heard / size,
+    residue: 1 - received / size,
     // Each rumor gets a feedback message, so only half of the messages are rumors.
     traffic: crowd.counts.sent / 2 / size,
     cycles: cycles - 1,

@@ -52,7 +52,7 @@ import { root } from "../rules/sources.mjs";
  */
 
 /** The timeout for commands, and for expected output to appear. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /**
  * @param {string} markdown
@@ -117,7 +117,7 @@ export function showsLines(expected, output) {
  * @param {Assertions} assertions
  * @param {number} [patienceMs]
  */
-export async function checkGuide(page, markdown, modules, assertions, patienceMs = PATIENCE_MS) {
+export async function checkGuide(page, markdown, modules, assertions, patienceMs = TIMEOUT_MS) {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-guide-"));
   symlinkSync(modules, join(folder, "node_modules"), "junction");
   const withPorts = await freePorts(`${markdown} 7946 7980`);

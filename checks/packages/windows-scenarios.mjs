@@ -11,7 +11,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const WORKER = `
   import { once } from "node:events";
@@ -50,7 +50,7 @@ function watched(child) {
 
 /** @type {(claim: string, holds: () => boolean) => Promise<void>} */
 async function until(claim, holds) {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (!holds()) {
     assert.ok(performance.now() < deadline, `timed out waiting until ${claim}`);
     await sleep(50);

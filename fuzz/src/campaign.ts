@@ -70,8 +70,8 @@ export class Campaign {
     this.#mutator = new Mutator(options.seed, target.shape, this.#first);
   }
 
-  /** Runs until `isOver` returns true. `isOver` is called after every batch. */
-  async run(isOver: (report: CampaignReport) => boolean): Promise<CampaignReport> {
+  /** Runs until `isFinished` returns true. `isFinished` is called after every batch. */
+  async run(isFinished: (report: CampaignReport) => boolean): Promise<CampaignReport> {
     const start = performance.now();
     const spent = this.#ms;
     const { batchSize = BATCH } = this.#options;
@@ -81,7 +81,7 @@ export class Campaign {
       await this.#runAll(batch);
       if (this.#options.coverage !== undefined) await this.#learn(batch, this.#options.coverage);
       this.#ms = spent + performance.now() - start;
-    } while (!isOver(this.report()) && this.#findings.size < MAX_FINDINGS);
+    } while (!isFinished(this.report()) && this.#findings.size < MAX_FINDINGS);
     return this.report();
   }
 

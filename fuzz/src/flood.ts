@@ -38,7 +38,7 @@ const SLOW_PEERS = 200;
 const MEMBERS: ReadonlySet<string> = new Set(["honest", "victim"]);
 
 /** What the victim reports about itself. */
-interface Told {
+interface Reported {
   readonly received: number;
   readonly dropped: number;
   readonly rssBytes: number;
@@ -79,10 +79,10 @@ async function runAll(duration: number): Promise<void> {
   const honest = await startNode("honest");
   await honest.join(`127.0.0.1:${port}`);
   const accusations = accusationsOf(honest);
-  const ask = async (): Promise<Told> => {
+  const ask = async (): Promise<Reported> => {
     victim.send("tell");
-    const [told] = (await once(victim, "message")) as [Told];
-    return told;
+    const [reported] = (await once(victim, "message")) as [Reported];
+    return reported;
   };
   await sleep(1000);
   const before = await ask();
@@ -91,7 +91,7 @@ async function runAll(duration: number): Promise<void> {
   const flooded = once(flooder, "message") as Promise<[{ sent: number; ms: number }]>;
   const slow = Array.from({ length: SLOW_PEERS }, (_, i) => slowPeer(port, i));
   const pings: (number | undefined)[] = [];
-  const meanwhile: Told[] = [];
+  const meanwhile: Reported[] = [];
   for (const end = Date.now() + duration * 1000; Date.now() < end; await sleep(100)) {
     const answer = honest.ping("victim");
     pings.push(
@@ -115,9 +115,9 @@ async function runAll(duration: number): Promise<void> {
 }
 
 interface Figures {
-  readonly before: Told;
-  readonly meanwhile: readonly Told[];
-  readonly after: Told;
+  readonly before: Reported;
+  readonly meanwhile: readonly Reported[];
+  readonly after: Reported;
   /** The round-trip time of each ping in ms, or `undefined` if the ping was not answered. */
   readonly pings: readonly (number | undefined)[];
   readonly accused: readonly string[];
@@ -136,9 +136,9 @@ function report({ before, meanwhile, after, pings, accused, sent, ms, slowMs }: 
   const memory = meanwhile.map(({ rssBytes }) => rssBytes);
   const shown = meanwhile.filter((_, i) => i % Math.ceil(meanwhile.length / 6) === 0);
   const course = (of: "rssBytes" | "heapUsed" | "heapTotal" | "buffers"): string =>
-    [before, ...shown, after].map((told) => mib(told[of])).join(", ");
+    [before, ...shown, after].map((reported) => mib(reported[of])).join(", ");
   const growth = Math.max(...memory, after.rssBytes) - before.rssBytes;
-  const streams = Math.max(...meanwhile.map((told) => told.streams));
+  const streams = Math.max(...meanwhile.map((reported) => reported.streams));
   const dropped = (after.dropped - before.dropped).toLocaleString("en");
   const lines = [
     `sent        ${perSecond(sent)} packets a second for ${Math.round(ms / 1000)} s`,
@@ -210,7 +210,7 @@ async function beVictim(): Promise<void> {
     const { packetsReceived, envelopeDrops, drops, streams } = node.stats();
     const { user, system } = process.cpuUsage();
     const { rss, heapUsed, heapTotal, arrayBuffers } = process.memoryUsage();
-    const told: Told = {
+    const reported: Reported = {
       received: packetsReceived + sum(envelopeDrops),
       dropped: sum(drops) + sum(envelopeDrops),
       rssBytes: rss,
@@ -223,7 +223,7 @@ async function beVictim(): Promise<void> {
       members: node.members().map(({ name, state }) => `${name} ${state}`),
       troubles,
     };
-    process.send?.(told);
+    process.send?.(reported);
   });
   process.send?.({ port: Number(node.address.split(":").at(-1)) });
 }

@@ -9,12 +9,12 @@ import { packetSeeds } from "./targets/codec-targets.ts";
 test("every type of message has a seed", () => {
   const { messages } = new House(HOUSE.name, HOUSE.address, 0 as Instant);
   const seeded = new Set<string>();
-  const told = {
+  const reported = {
     message: (bytes: Uint8Array, start: number) =>
       seeded.add(bytes.subarray(start, start + 3).join()),
     drop: () => {},
   };
-  for (const seed of packetSeeds()) readLayers(seed, DEFAULT_LAYER_LIMITS, told);
+  for (const seed of packetSeeds()) readLayers(seed, DEFAULT_LAYER_LIMITS, reported);
   const starts = [...seeded];
   const missing = messages.filter(({ prefix }) => {
     const start = prefix.join();

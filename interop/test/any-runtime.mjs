@@ -6,14 +6,14 @@ import { createNode } from "hearsay";
 const count = Number(process.argv[2]);
 // No connection may fall back to the old format, so each pair of runtimes proves the handshake.
 const node = createNode({ requireHandshake: true });
-const [answered, heard] = [new Set(), new Set()];
+const [answered, received] = [new Set(), new Set()];
 node.handle("name", () => node.name);
 await node.start();
 console.log(node.describe());
 const [topic, map] = [node.topic("names"), node.map("names")];
-topic.subscribe(({ value }) => void heard.add(value));
+topic.subscribe(({ value }) => void received.add(value));
 await map.set(node.name, "x".repeat(5000));
-while (Math.min(answered.size, heard.size, map.size) < count) {
+while (Math.min(answered.size, received.size, map.size) < count) {
   await topic.publish(node.name);
   for (const { name } of node.members()) {
     await node.requestTo(name, "name").then((answer) => answered.add(answer), console.log);

@@ -109,8 +109,8 @@ export class Instance {
 
   async listens(): Promise<void> {
     const hasSaid = (): boolean => ["listening", " is at "].every((s) => this.output.includes(s));
-    const isOver = (): boolean => hasSaid() || this.child.exitCode !== null;
-    await until(() => `it listens: ${this.output}`, START_MS, isOver);
+    const isFinished = (): boolean => hasSaid() || this.child.exitCode !== null;
+    await until(() => `it listens: ${this.output}`, START_MS, isFinished);
   }
 }
 
@@ -123,7 +123,7 @@ export function connectTo(socketPath: string, more: Parameters<typeof io>[1]): S
 
 /** What a client says at one instance reaches its room at another, and no other room. */
 export async function chat(here: Instance, there: Instance): Promise<void> {
-  const heard: string[] = [];
+  const received: string[] = [];
   const clients = (
     [
       [here, "a"],
@@ -132,15 +132,15 @@ export async function chat(here: Instance, there: Instance): Promise<void> {
     ] as const
   ).map(([{ door }, room], i) => {
     const client = connectTo(door.socketPath, { query: { room } });
-    return client.on("said", (said: string) => heard.push(`${i} ${said}`));
+    return client.on("said", (said: string) => received.push(`${i} ${said}`));
   });
   try {
     await until("the clients are connected", START_MS, () => clients.every((one) => one.connected));
     await until("the room hears it", START_MS, () => {
       clients[0]?.emit("say", "hello");
-      return heard.includes("1 hello");
+      return received.includes("1 hello");
     });
-    expect(heard).not.toContain("2 hello");
+    expect(received).not.toContain("2 hello");
   } finally {
     for (const client of clients) client.close();
   }

@@ -13,11 +13,11 @@ export const lacksChromium: boolean = lacks(
 );
 
 /** Only a test that fails waits so long. The library's own 30 s are too few for a first page on a busy machine. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export async function openPage(browser: Browser, options?: BrowserContextOptions): Promise<Page> {
   const page = await browser.newPage(options);
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   return page;
 }
 

@@ -92,7 +92,7 @@ export class Namespaces {
   }
 
   /** Lets a firewall in namespace `at` refuse all packets, in and out. The bridge can only drop them. */
-  reject(at: number, isOn: boolean): void {
+  reject(at: number, isEnabled: boolean): void {
     const chains = Object.entries({ input: "iifname", output: "oifname" }).flatMap(
       ([hook, way]) => [
         `chain ${hook} {`,
@@ -102,7 +102,9 @@ export class Namespaces {
         "}",
       ],
     );
-    const table = isOn ? ["table ip firewall {", ...chains, "}"] : ["delete table ip firewall"];
+    const table = isEnabled
+      ? ["table ip firewall {", ...chains, "}"]
+      : ["delete table ip firewall"];
     run(this.within(at)("nft", "-f", "-"), [...table, ""].join("\n"));
   }
 

@@ -240,10 +240,10 @@ export class OperatorsMachine {
 
   async #metrics(): Promise<string> {
     const stdout = await this.#outputOf("curl", "-sf", "--noproxy", "*", "127.0.0.1:7980/metrics");
-    const told =
+    const reported =
       /^hearsay_(?:members\{state="(?<state>\w+)"\}|(?<failing>snapshots_failing)|envelope_drops_total\{reason="(?<reason>\w+)"\}) (?<value>\d+)$/gmu;
     return listed(
-      Array.from(stdout.matchAll(told), ({ groups = {} }) => {
+      Array.from(stdout.matchAll(reported), ({ groups = {} }) => {
         const { state, failing, reason, value } = groups;
         // A member that is killed while it writes a stream leaves that truncated.
         if (value === "0" || reason === "truncated") return "";

@@ -204,8 +204,8 @@ export class SerfAgent {
    * agents.
    */
   async keys(command: "-install" | "-use" | "-remove", key: string): Promise<void> {
-    const told = this.#ask("keys", `${command}=${key}`);
-    await told.catch((error: { stdout?: string; stderr?: string }) => {
+    const reported = this.#ask("keys", `${command}=${key}`);
+    await reported.catch((error: { stdout?: string; stderr?: string }) => {
       const words = `${error.stdout ?? ""}${error.stderr ?? ""}`;
       if (!words.includes("nodes reported success")) throw error;
     });

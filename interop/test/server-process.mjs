@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Only a server that hangs needs so long. */
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 const LOG_LENGTH = 4000;
 
 export class ServerProcess {
@@ -49,7 +49,7 @@ export class ServerProcess {
     const began = performance.now();
     while (!(await this.#isReady().catch(() => false))) {
       const waitedMs = performance.now() - began;
-      if (!this.#runs() || waitedMs > PATIENCE_MS) {
+      if (!this.#runs() || waitedMs > TIMEOUT_MS) {
         await this.kill();
         throw new Error(`${this.#line.join(" ")} did not get ready:\n${this.#log}`);
       }

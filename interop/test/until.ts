@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promptly } from "../../scripts/gate.mjs";
 
 /** News that gossip has missed comes with a state exchange. Serf begins its first within 60 s, and two may be needed. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /**
  * Waits until a condition holds, and returns the ms that it took. The error says what it waited
@@ -13,7 +13,7 @@ export async function until(
   boundMs: number,
   holds: () => boolean | Promise<boolean>,
 ): Promise<number> {
-  const limitMs = promptly(boundMs, PATIENCE_MS);
+  const limitMs = promptly(boundMs, TIMEOUT_MS);
   const startedAt = performance.now();
   for (;;) {
     const askedAt = performance.now();

@@ -12,7 +12,7 @@ import { pack } from "../packages.mjs";
 import { Project } from "./project.mjs";
 
 /** How long a server may take to compile and answer. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 const NODES = {
   "createNode()": `import { createNode } from "hearsay";
@@ -189,7 +189,7 @@ class DevServer {
 
   async #probe() {
     const url = `http://127.0.0.1:${this.#port}/?id=p${++this.#probes}`;
-    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     return fetch(url, { signal })
       .then((response) => response.text())
       .catch(String);
@@ -198,7 +198,7 @@ class DevServer {
 
 /** @param {() => Promise<boolean>} holds */
 async function until(holds) {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end;) {
+  for (const end = Date.now() + TIMEOUT_MS; Date.now() < end;) {
     if (await holds()) return true;
     // Real time: the pause between two attempts.
     await sleep(100);

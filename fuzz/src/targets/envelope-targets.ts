@@ -109,10 +109,10 @@ const stream: Target = {
       // An invalid message may be rejected by the sender or by the receiver.
       reasonOf(() => {
         const said = Buffer.concat([dialer.seal(input.slice()) ?? NO_BYTES, dialer.finish()]);
-        const heard = Buffer.concat(
+        const received = Buffer.concat(
           Array.from(pieces(said), (piece) => acceptor.open(piece).slice()),
         );
-        promise(Buffer.compare(heard, input) === 0, "what was said is heard");
+        promise(Buffer.compare(received, input) === 0, "what was said is heard");
       });
       acceptor.close();
       dialer.close();

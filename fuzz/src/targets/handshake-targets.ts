@@ -52,7 +52,7 @@ function withPublicKey(input: Uint8Array): StreamEnvelope {
  * Feeds `bytes` to a stream, and returns the plaintext that the stream delivers before it rejects
  * anything.
  */
-function heard(stream: WrappedStream, bytes: Uint8Array): Buffer {
+function received(stream: WrappedStream, bytes: Uint8Array): Buffer {
   const parts: Uint8Array[] = [];
   reasonOf(() => {
     for (const piece of pieces(bytes)) parts.push(stream.open(piece).slice());
@@ -109,16 +109,16 @@ const acceptor: Target = {
   seeds,
   run(input) {
     withPair((_, stream) => {
-      const plain = heard(stream, framed(OLD.begin("dialer"), input));
+      const plain = received(stream, framed(OLD.begin("dialer"), input));
       promise(stream.takeReply().length === 0 || plain.length === 0, "an offer has no data");
     });
     withPair((_, stream, offer) => {
-      const plain = heard(stream, offer);
+      const plain = received(stream, offer);
       promise(plain.length === 0 && stream.takeReply().length > 0, "an offer is answered");
-      promise(heard(stream, input).length === 0, "a replayed offer opens nothing");
+      promise(received(stream, input).length === 0, "a replayed offer opens nothing");
     });
     withPair(
-      (_, stream, offer) => promise(heard(stream, offer).length === 0, "an offer has no data"),
+      (_, stream, offer) => promise(received(stream, offer).length === 0, "an offer has no data"),
       withPublicKey(input),
     );
     if (input.length === 0) return;
@@ -126,9 +126,9 @@ const acceptor: Target = {
       stream.open(offer);
       dialer.open(stream.takeReply());
       const said = dialer.seal(input) as Uint8Array;
-      promise(heard(stream, said).equals(input), "what was said is heard");
+      promise(received(stream, said).equals(input), "what was said is heard");
       const changed = damaged(dialer.seal(input.subarray(0, 1000)) as Uint8Array, input);
-      promise(heard(stream, changed).length === 0, "a changed message stays shut");
+      promise(received(stream, changed).length === 0, "a changed message stays shut");
     });
   },
 };
@@ -141,7 +141,7 @@ const dialer: Target = {
   seeds,
   run(input) {
     const refuses = (stream: WrappedStream, answer: Uint8Array): void => {
-      promise(heard(stream, answer).length === 0, "an answer has no data");
+      promise(received(stream, answer).length === 0, "an answer has no data");
       promise(stream.isHandshaking, "only the answer to this offer ends the handshake");
     };
     withPair((stream) => refuses(stream, input));

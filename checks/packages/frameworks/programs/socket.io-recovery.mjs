@@ -10,12 +10,12 @@ import { Server } from "socket.io";
 import { io as connect } from "socket.io-client";
 import { closeAll, startNodes, until } from "./support/nodes.mjs";
 
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 const nodes = await startNodes();
 const servers = [];
 for (const node of nodes) {
   const http = createServer();
-  const connectionStateRecovery = { maxDisconnectionDuration: PATIENCE_MS };
+  const connectionStateRecovery = { maxDisconnectionDuration: TIMEOUT_MS };
   const io = new Server(http, { adapter: createAdapter(node), connectionStateRecovery });
   await once(http.listen(0, "127.0.0.1"), "listening");
   servers.push({ io, url: `http://127.0.0.1:${http.address().port}` });
@@ -25,13 +25,13 @@ const [a, b, c] = servers;
  * Waits for earlier messages to arrive: each server's response follows all its earlier messages.
  */
 const settle = (...some) =>
-  Promise.all(some.map(({ io }) => io.timeout(PATIENCE_MS).fetchSockets()));
+  Promise.all(some.map(({ io }) => io.timeout(TIMEOUT_MS).fetchSockets()));
 await settle(a, b, c);
 
 const client = connect(a.url, {
   transports: ["websocket"],
   reconnection: false,
-  timeout: PATIENCE_MS,
+  timeout: TIMEOUT_MS,
 });
 const got = [];
 client.on("news", (value) => got.push(value));

@@ -13,12 +13,12 @@ import { Server } from "socket.io";
 import { io as connect } from "socket.io-client";
 import { closeAll, startNodes, until } from "./support/nodes.mjs";
 
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 async function serve(node) {
   const requests = new EventEmitter();
   const http = createServer((_request, response) => requests.emit("request", response));
-  const connectionStateRecovery = { maxDisconnectionDuration: PATIENCE_MS };
+  const connectionStateRecovery = { maxDisconnectionDuration: TIMEOUT_MS };
   const io = new Server(http, { adapter: createAdapter(node), connectionStateRecovery });
   io.on("connection", (socket) => socket.emit("news", "welcome"));
   // The store is created after the adapter, so the node would close the store first.
@@ -46,8 +46,8 @@ for (const [name, shutDown] of Object.entries(SHUTDOWNS)) {
   const nodes = await startNodes();
   const [a, b, c] = await Promise.all(nodes.map((node) => serve(node)));
   await Promise.all([a, b, c].map(({ store }) => store.ready()));
-  await Promise.all([a, b, c].map(({ io }) => io.timeout(PATIENCE_MS).fetchSockets()));
-  const options = { forceNew: true, reconnectionDelay: 10, timeout: PATIENCE_MS };
+  await Promise.all([a, b, c].map(({ io }) => io.timeout(TIMEOUT_MS).fetchSockets()));
+  const options = { forceNew: true, reconnectionDelay: 10, timeout: TIMEOUT_MS };
   const client = connect(c.url, options);
   const got = [];
   client.on("news", (value) => got.push(value));
@@ -61,7 +61,7 @@ for (const [name, shutDown] of Object.entries(SHUTDOWNS)) {
   // A longer delay cannot fail the test.
   await sleep(50);
   a.io.emit("news", name);
-  const session = { cookie: { originalMaxAge: PATIENCE_MS }, name };
+  const session = { cookie: { originalMaxAge: TIMEOUT_MS }, name };
   await promisify(a.store.set).call(a.store, "id", session);
   response.end("ok");
   assert.equal(await answer, "ok");

@@ -11,7 +11,7 @@ import { Server } from "socket.io";
 import { io as connect } from "socket.io-client";
 import { nextListenerError } from "./support/nodes.mjs";
 
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 const seed = createNode({ name: "a", bind: "127.0.0.1:0" });
 await seed.start();
@@ -25,7 +25,7 @@ async function open(node, isSetLater) {
   io.of(/^\/shop-\d+$/u);
   await once(http.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${http.address().port}`;
-  const options = { transports: ["websocket"], reconnection: false, timeout: PATIENCE_MS };
+  const options = { transports: ["websocket"], reconnection: false, timeout: TIMEOUT_MS };
   const client = connect(url, options);
   const got = [];
   client.on("news", (value, answer) => (answer ? answer(value) : got.push(value)));
@@ -35,9 +35,9 @@ async function open(node, isSetLater) {
 
 const a = await open(seed, false);
 const b = await open(own("b"), true);
-assert.equal((await b.io.timeout(PATIENCE_MS).fetchSockets()).length, 2);
+assert.equal((await b.io.timeout(TIMEOUT_MS).fetchSockets()).length, 2);
 /** The acknowledgements arrive only after the clients have received all earlier events. */
-const askClients = ({ io }) => io.timeout(PATIENCE_MS).emitWithAck("news", "?");
+const askClients = ({ io }) => io.timeout(TIMEOUT_MS).emitWithAck("news", "?");
 
 void b.socket.join("tea");
 a.io.to("tea").emit("news", 1);
@@ -60,7 +60,7 @@ assert.deepEqual(b.got.splice(0), [4]);
 
 const shopper = b.connectTo("/shop-1");
 await new Promise((resolve) => shopper.once("connect", resolve));
-const shoppers = await a.io.of("/shop-1").timeout(PATIENCE_MS).fetchSockets();
+const shoppers = await a.io.of("/shop-1").timeout(TIMEOUT_MS).fetchSockets();
 assert.deepEqual(
   shoppers.map(({ id }) => id),
   [shopper.id],

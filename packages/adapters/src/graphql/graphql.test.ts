@@ -81,7 +81,7 @@ test("topics of unused triggers are closed, and long triggers stay apart", async
     const long = "é".repeat(500);
     const got = await listen(two, `${long}1`);
     for (const end of [1, 2]) await one.publish(`${long}${end}`, end);
-    let most = 0;
+    let max = 0;
     for (let round = 0; round < sized(3, 200); round++) {
       const triggers = Array.from({ length: 500 }, (_, i) => `user ${round} ${i}`);
       const ids = await Promise.all(
@@ -89,11 +89,11 @@ test("topics of unused triggers are closed, and long triggers stay apart", async
       );
       await Promise.all(triggers.map((trigger) => one.publish(trigger, 0)));
       for (const id of ids) two.unsubscribe(id);
-      most = Math.max(most, openTopics(a));
+      max = Math.max(max, openTopics(a));
     }
     await cluster.sleep("2s");
     expect(got).toEqual([1]);
-    expect(most).toBeLessThanOrEqual(1024);
+    expect(max).toBeLessThanOrEqual(1024);
     expect([openTopics(a), openTopics(b)]).toEqual([0, 1]);
   });
 }, 600_000);

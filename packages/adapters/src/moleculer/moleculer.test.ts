@@ -11,7 +11,7 @@ import { BrokerNames } from "./broker-names.ts";
 const nodes: HearsayNode[] = [];
 const brokers: ServiceBroker[] = [];
 /** Events that each broker has got. */
-const heard: string[] = [];
+const received: string[] = [];
 
 async function start(nodeID: string, namespace = ""): Promise<ServiceBroker> {
   // Only one node has the name of its broker.
@@ -35,7 +35,7 @@ async function start(nodeID: string, namespace = ""): Promise<ServiceBroker> {
         return size;
       },
     },
-    events: { "user.created": (ctx: Context) => void heard.push(`${nodeID} ${ctx.params}`) },
+    events: { "user.created": (ctx: Context) => void received.push(`${nodeID} ${ctx.params}`) },
   });
   await broker.start();
   brokers.push(broker);
@@ -69,10 +69,10 @@ test("a call reaches each broker, with its answer, its error and its stream", as
 test("an event reaches one broker of a group, and a broadcast all", async () => {
   const [one] = brokers as [ServiceBroker];
   await one.emit("user.created", 1);
-  await expect.poll(() => heard.length).toBe(1);
-  heard.length = 0;
+  await expect.poll(() => received.length).toBe(1);
+  received.length = 0;
   await one.broadcast("user.created", 2);
-  await expect.poll(() => heard.toSorted()).toEqual(["one 2", "three 2", "two 2"]);
+  await expect.poll(() => received.toSorted()).toEqual(["one 2", "three 2", "two 2"]);
 });
 
 test("brokers of another namespace hear nothing", async () => {

@@ -10,7 +10,7 @@ import { startOnLoopback } from "../test/cluster.ts";
 
 test("a broker starts only when it knows the services of a slow one, so an event before its stop arrives", async () => {
   const nodes: HearsayNode[] = [];
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   /** Longer than moleculer itself waits for the services of others. */
   const slowly = {
     transporterReceive: (next: (...args: unknown[]) => unknown) => {
@@ -29,7 +29,7 @@ test("a broker starts only when it knows the services of a slow one, so an event
     logger: false,
   });
   const news = (ctx: Context): void => {
-    heard.push(ctx.params);
+    received.push(ctx.params);
     throw new Error("a mistake of the application");
   };
   worker.createService({ name: "worker", events: { news } });
@@ -47,7 +47,7 @@ test("a broker starts only when it knows the services of a slow one, so an event
   await script.start();
   for (const i of [1, 2, 3]) void script.emit("news", i);
   await transporter.close();
-  await expect.poll(() => heard).toEqual([1, 2, 3]);
+  await expect.poll(() => received).toEqual([1, 2, 3]);
   await Promise.all([script.stop(), worker.stop()]);
   await Promise.all([own.close(), node.close()]);
 });

@@ -20,10 +20,10 @@ async function simulate(options: CoordinatorOptions, noOverlap: boolean) {
   });
   const slots: number[] = [];
   const codes = new Set<string>();
-  let [running, most] = [0, 0];
+  let [running, max] = [0, 0];
   const run = async ({ date }: { date: Date }): Promise<void> => {
     slots.push(+date);
-    most = Math.max(most, ++running);
+    max = Math.max(max, ++running);
     // Real time: none passes, because the simulator has replaced this timer.
     await new Promise((resolve) => setTimeout(resolve, 5000));
     running--;
@@ -39,7 +39,7 @@ async function simulate(options: CoordinatorOptions, noOverlap: boolean) {
     });
   }
   await cluster.sleep("20s");
-  const mostBefore = most;
+  const mostBefore = max;
   cluster.partition(["ann", "bob"], ["cem"]);
   await cluster.sleep("40s");
   cluster.repair();

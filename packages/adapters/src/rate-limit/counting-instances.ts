@@ -12,12 +12,12 @@
 export function countingInstances(key: string, instances: readonly string[]): string[] {
   const hashOfKey = hashOf(key);
   let [first, second] = ["", ""];
-  let [most, next] = [-1, -1];
+  let [max, next] = [-1, -1];
   for (const instance of instances) {
     const number = mixed(hashOf(instance) ^ hashOfKey);
-    if (number > most || (number === most && instance < first)) {
-      [second, next] = [first, most];
-      [first, most] = [instance, number];
+    if (number > max || (number === max && instance < first)) {
+      [second, next] = [first, max];
+      [first, max] = [instance, number];
     } else if (number > next || (number === next && instance < second)) {
       [second, next] = [instance, number];
     }

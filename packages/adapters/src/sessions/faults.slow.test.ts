@@ -43,12 +43,12 @@ async function runFaults(seed: number, size: number, policy: "majority" | "all")
     seen.reads++;
     if ((read.value !== null) !== users.get(id)) seen.wrong.push(`${cluster.now()} ${id}`);
   };
-  let isOver = false;
+  let isFinished = false;
   let paceMs = 200;
   const browse = async (user: number) => {
     for (let i = 0; ; i++) {
       await cluster.sleep(paceMs * cluster.random());
-      if (isOver) return;
+      if (isFinished) return;
       const id = `${user} ${i}`;
       if (!(await call((store) => store.set(id, { user })))) continue;
       users.set(id, true);
@@ -85,7 +85,7 @@ async function runFaults(seed: number, size: number, policy: "majority" | "all")
     await cluster.sleep("30s");
     cluster.repair();
     await cluster.sleep("20s");
-    isOver = true;
+    isFinished = true;
     await Promise.all(browsing);
     seen.errors = seen.errors.filter((error, i) => i < errors || !error.includes(`${lone}:`));
     await Promise.all([...users.keys()].map(check));

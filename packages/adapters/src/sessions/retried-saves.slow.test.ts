@@ -112,10 +112,10 @@ test.each(seeds(1, 20))(
     const cluster = new VirtualCluster({ seed, network: { latencyMs: [2, 10] } });
     const serving = new Map<string, Sessions>();
     const errors: string[] = [];
-    let [saves, isOver] = [0, false];
+    let [saves, isFinished] = [0, false];
     const browse = async (user: number): Promise<void> => {
       for (;;) {
-        if (isOver) return;
+        if (isFinished) return;
         const [name, store] = [...serving][user % serving.size]!;
         const session = new Session(`save ${++saves}`, cluster.wallMs() + 100_000);
         await SAVES[user % 2]![1](store, session).catch((error: unknown) => {
@@ -147,7 +147,7 @@ test.each(seeds(1, 20))(
       serving.delete(leader);
       await cluster.kill(leader);
       await cluster.sleep("8s");
-      isOver = true;
+      isFinished = true;
       await Promise.race([Promise.all(browsing), cluster.sleep("11s")]);
       expect(errors).toEqual([]);
       expect(saves).toBeGreaterThan(50);

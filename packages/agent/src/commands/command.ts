@@ -142,14 +142,14 @@ export function addOptions(command: Command, options: readonly OptionSpec[]): Co
  * Parses a flag as a whole number. Returns `undefined` if the flag was not given.
  * @throws UsageError
  */
-export function wholeNumberFlag(flags: Flags, key: string, least: number): number | undefined {
+export function wholeNumberFlag(flags: Flags, key: string, min: number): number | undefined {
   const text = flags[key];
   if (text === undefined) return undefined;
   const count = Number(text);
-  if (Number.isInteger(count) && count >= least && text !== "") return count;
+  if (Number.isInteger(count) && count >= min && text !== "") return count;
   const got = JSON.stringify(text);
   const flag = key.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`);
-  throw new UsageError(`--${flag}: expected a whole number of ${least} or more, got ${got}`);
+  throw new UsageError(`--${flag}: expected a whole number of ${min} or more, got ${got}`);
 }
 
 /**

@@ -41,9 +41,11 @@ async function run(...line: string[]) {
 }
 
 it("sends an event to all", async () => {
-  const heard: string[] = [];
+  const received: string[] = [];
   const flags: boolean[] = [];
-  nodes[1]!.serf.on("event", ({ name, payload }) => heard.push(`${name} ${Buffer.from(payload)}`));
+  nodes[1]!.serf.on("event", ({ name, payload }) =>
+    received.push(`${name} ${Buffer.from(payload)}`),
+  );
   // At the sender: a state exchange may reach the other node first, and it has no field for the flag.
   nodes[0]!.serf.on("event", ({ coalesce }) => flags.push(coalesce));
   expect(await run("event", "deploy", "v1", "now")).toEqual({
@@ -52,7 +54,7 @@ it("sends an event to all", async () => {
     stderr: "",
   });
   expect((await run("event", "reload", "--coalesce")).status).toBe(0);
-  await until(() => expect(heard.toSorted()).toEqual(["deploy v1 now", "reload "]));
+  await until(() => expect(received.toSorted()).toEqual(["deploy v1 now", "reload "]));
   expect(flags).toEqual([false, true]);
   const refused = await run("event", "large", "x".repeat(600));
   expect(refused.status).toBe(1);

@@ -48,11 +48,11 @@ export function limitsOf(given: SerfFields, place: (field: string) => string): S
   const fields = { ...given };
   const notices: string[] = [];
   for (const field of Object.keys(RANGES) as (keyof typeof RANGES)[]) {
-    const [least, most, unit] = RANGES[field];
+    const [min, max, unit] = RANGES[field];
     const value = given[field];
-    if (!value || (value >= least && value <= most)) continue;
-    fields[field] = value < least ? least : most;
-    const bound = value < least ? "supported minimum" : "supported maximum";
+    if (!value || (value >= min && value <= max)) continue;
+    fields[field] = value < min ? min : max;
+    const bound = value < min ? "supported minimum" : "supported maximum";
     notices.push(
       `${field} of ${place(field)} is changed to ${fields[field]} ${unit}, the ${bound}`,
     );

@@ -146,7 +146,7 @@ export class Cluster {
     return true;
   }
 
-  get isCut(): boolean {
+  get isPartitioned(): boolean {
     return this.#island.size > 0;
   }
 
@@ -220,7 +220,7 @@ export class Cluster {
     const { nodes } = this.#options.model;
     for (const node of nodes) {
       const isBeyond = ({ name }: DemoNode): boolean =>
-        this.isCut && this.#island.has(name) !== this.#island.has(node.name);
+        this.isPartitioned && this.#island.has(name) !== this.#island.has(node.name);
       const beyond = nodes.filter(isBeyond).flatMap(({ address }) => address ?? []);
       this.#running.get(node.name)?.process.cut(beyond);
     }
@@ -250,7 +250,7 @@ export class Cluster {
     const { address, http } = await agent.ready;
     node.address = address;
     node.http = http;
-    if (this.isCut) this.#orderCuts();
+    if (this.isPartitioned) this.#orderCuts();
     if (node.process !== "starting" || this.#ending) return;
     running.watcher = new Watcher(http, {
       member: (member) => {

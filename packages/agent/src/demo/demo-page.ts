@@ -143,7 +143,7 @@ export class DemoPage {
     const { model, cluster } = this.#needs;
     return {
       nodes: model.nodes.map(({ name, process }) => ({ name, process })),
-      isCut: cluster.isCut,
+      isCut: cluster.isPartitioned,
       canPause: cluster.canPause,
     };
   }

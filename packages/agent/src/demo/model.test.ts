@@ -4,13 +4,13 @@ import type { Observation } from "./model.ts";
 import { member, START, someNodes } from "./test/model-samples.ts";
 
 describe("the model", () => {
-  let told: Observation[];
+  let reported: Observation[];
   let model: DemoModel;
 
   beforeEach(() => {
-    told = [];
-    model = someNodes(3, (observation) => told.push(observation));
-    told.splice(0);
+    reported = [];
+    model = someNodes(3, (observation) => reported.push(observation));
+    reported.splice(0);
     model.changes.splice(0);
   });
 
@@ -53,7 +53,7 @@ describe("the model", () => {
       { at: 1000, subject: "n3", state: "suspect", observers: ["n1", "n2"], reason: "no answer" },
       { at: 4000, subject: "n3", state: "dead", observers: ["n1"], reason: "because" },
     ]);
-    expect(told).toHaveLength(3);
+    expect(reported).toHaveLength(3);
   });
 
   it("counts the second suspicion of one observer as another change", () => {
@@ -88,7 +88,7 @@ describe("the model", () => {
 
   it("does not count what a node thinks of itself as an update", () => {
     model.observe("n1", member("n1", "left", 10));
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
   });
 
   it("knows when it began", () => {

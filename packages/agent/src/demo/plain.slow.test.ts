@@ -3,7 +3,7 @@ import {
   Command,
   isRunning,
   PROCESS_TEST_MS,
-  toldPids,
+  printedPids,
   until,
   watchDemo,
 } from "@hearsay/terminal/test/processes";
@@ -51,7 +51,7 @@ describe("the demo without a terminal", () => {
       }
       for (const observer of ["n1", "n2", "n3"])
         expect(demo.stdout).toContain(`${observer}: n4 is dead`);
-      const pids = toldPids(demo.stdout);
+      const pids = printedPids(demo.stdout);
       expect(pids).toHaveLength(4);
       expect(pids.filter(isRunning)).toEqual([]);
     },
@@ -64,7 +64,7 @@ describe("the demo without a terminal", () => {
     const { status } = await demo.ended;
     expect(status).toBe(1);
     expect(demo.stderr).toBe("hearsay: SIGTERM before the demo finished\n");
-    await allGone(toldPids(demo.stdout));
+    await allGone(printedPids(demo.stdout));
   });
 
   it(
@@ -84,7 +84,7 @@ describe("the demo without a terminal", () => {
   it("killed with -9, takes a paused agent with it", { timeout: PROCESS_TEST_MS }, async () => {
     const demo = new Command(["demo", "--nodes", "2"]);
     await demo.shows(/both agree/u);
-    const pids = toldPids(demo.stdout);
+    const pids = printedPids(demo.stdout);
     expect(pids).toHaveLength(2);
     process.kill(pids[0] as number, "SIGSTOP");
     demo.child.kill("SIGKILL");
@@ -98,10 +98,10 @@ describe("the demo without a terminal", () => {
     async () => {
       const demo = new Command(["demo", "--nodes", "2"]);
       await demo.shows(/both agree/u);
-      process.kill(toldPids(demo.stdout)[0] as number, "SIGKILL");
+      process.kill(printedPids(demo.stdout)[0] as number, "SIGKILL");
       expect((await demo.ended).status).toBe(1);
       expect(demo.stderr).toMatch(/^hearsay: n\d .*exited unexpectedly/u);
-      await allGone(toldPids(demo.stdout));
+      await allGone(printedPids(demo.stdout));
     },
   );
 });

@@ -3,14 +3,14 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ClusterEvents } from "./cluster-events.ts";
 
 /** What Serf's agent tells of the same. */
-const told: string[] = [];
+const reported: string[] = [];
 let happen: (type: "join" | "leave" | "fail" | "update", name: string) => void;
 let send: (name: string, payload: string, options?: { ltime?: number; coalesce?: boolean }) => void;
 let events: ClusterEvents;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  told.length = 0;
+  reported.length = 0;
   const listeners = new Map<string, (event: object) => void>();
   const on = (type: string, listener: (event: object) => void) => {
     listeners.set(type, listener);
@@ -24,9 +24,9 @@ beforeEach(() => {
   events = new ClusterEvents();
   events.follow(node);
   events.on((event) => {
-    if (event.kind === "user") told.push(`${event.event.name} ${String(event.event.payload)}`);
+    if (event.kind === "user") reported.push(`${event.event.name} ${String(event.event.payload)}`);
     else if (event.kind !== "query") {
-      told.push(`${event.kind} ${event.members.map(({ name }) => name).join()}`);
+      reported.push(`${event.kind} ${event.members.map(({ name }) => name).join()}`);
     }
   });
 });
@@ -42,9 +42,9 @@ test("changes of members are told together, after a quiet second", () => {
   happen("join", "b");
   happen("update", "c");
   vi.advanceTimersByTime(900);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   vi.advanceTimersByTime(100);
-  expect(told).toEqual(["member-join a,b", "member-update c"]);
+  expect(reported).toEqual(["member-join a,b", "member-update c"]);
 });
 
 test("nothing is held for more than three seconds", () => {
@@ -52,7 +52,7 @@ test("nothing is held for more than three seconds", () => {
     happen("join", `${i}`);
     vi.advanceTimersByTime(600);
   }
-  expect(told).toEqual(["member-join 0,1,2,3,4"]);
+  expect(reported).toEqual(["member-join 0,1,2,3,4"]);
 });
 
 test("a member that is back within a second has never been away", () => {
@@ -67,7 +67,7 @@ test("a member that is back within a second has never been away", () => {
   happen("update", "b");
   vi.advanceTimersByTime(1000);
   const updated = "member-update b";
-  expect(told).toEqual(["member-join a", updated, "member-leave a", updated]);
+  expect(reported).toEqual(["member-join a", updated, "member-leave a", updated]);
 });
 
 test("of events that may be combined, the latest is told; others at once", () => {
@@ -76,14 +76,14 @@ test("of events that may be combined, the latest is told; others at once", () =>
   send("deploy", "at the same time", { ltime: 2 });
   send("other", "x");
   send("deploy", "alone", { ltime: 3, coalesce: false });
-  expect(told.splice(0)).toEqual(["deploy alone"]);
+  expect(reported.splice(0)).toEqual(["deploy alone"]);
   vi.advanceTimersByTime(1000);
-  expect(told).toEqual(["deploy 2", "deploy at the same time", "other x"]);
+  expect(reported).toEqual(["deploy 2", "deploy at the same time", "other x"]);
 });
 
 test("what is held at the end is not told", () => {
   happen("join", "a");
   events.close();
   vi.advanceTimersByTime(5000);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
 });

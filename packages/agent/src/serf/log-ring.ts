@@ -32,7 +32,7 @@ export class LogRing {
   readonly #followers = new Set<(line: KeptLine) => void>();
 
   push({ level, time, message, facts }: LogLine): void {
-    const [name] = Object.entries(LEVELS).findLast(([, least]) => level >= least) ?? ["TRACE"];
+    const [name] = Object.entries(LEVELS).findLast(([, min]) => level >= min) ?? ["TRACE"];
     const clock = new Date(time).toISOString().slice(0, 19).replaceAll("-", "/").replace("T", " ");
     const text = `${clock} [${name}] agent: ${message}${facts === "" ? "" : ` (${facts})`}`;
     const line = { level, text };
@@ -50,9 +50,9 @@ export class LogRing {
    * @returns a function that removes the listener
    */
   follow(level: string, listener: (text: string) => void): () => void {
-    const least = LEVELS[level] ?? 0;
+    const min = LEVELS[level] ?? 0;
     const follower = (line: KeptLine): void => {
-      if (line.level >= least) listener(line.text);
+      if (line.level >= min) listener(line.text);
     };
     for (const line of this.#lines) follower(line);
     this.#followers.add(follower);

@@ -122,9 +122,9 @@ export function compilePattern(pattern: string): Matcher {
     throw tooCostly(`at most ${MAX_INSTRUCTIONS} instructions, got ${size}`);
   return (text) => {
     if (size * text.length <= MAX_MATCH_WORK) return expression.matcher(text).find();
-    const most = Math.floor(MAX_MATCH_WORK / text.length);
+    const max = Math.floor(MAX_MATCH_WORK / text.length);
     throw tooCostly(
-      `at most ${most} instructions for a string of ${text.length} characters, got ${size}`,
+      `at most ${max} instructions for a string of ${text.length} characters, got ${size}`,
     );
   };
 }

@@ -14,9 +14,9 @@ test.each([
     const cluster = new VirtualCluster({ seed: 1 });
     const options = { preset: "local", ...readSerfConfig([], fields).node } as const;
     const [a, failed, left] = await cluster.form(["a", "failed", "left"], options);
-    const told: string[] = [];
+    const reported: string[] = [];
     onTestFinished(
-      followMembers(a, (kind, { name }) => void (kind === "member-reap" && told.push(name))),
+      followMembers(a, (kind, { name }) => void (kind === "member-reap" && reported.push(name))),
     );
     const listed = async (after: `${number}s`): Promise<string[]> => {
       await cluster.sleep(after);
@@ -26,9 +26,9 @@ test.each([
     await cluster.kill(failed);
     await cluster.until(() => a.member("failed")?.state === "dead");
     await cluster.run(() => left.leave());
-    expect([await listed("1s"), told]).toEqual([["a", "failed", "left"], []]);
-    expect([await listed("10s"), told]).toEqual([["a", kept], [reaped]]);
-    expect([await listed("300s"), told]).toEqual([["a", kept], [reaped]]);
+    expect([await listed("1s"), reported]).toEqual([["a", "failed", "left"], []]);
+    expect([await listed("10s"), reported]).toEqual([["a", kept], [reaped]]);
+    expect([await listed("300s"), reported]).toEqual([["a", kept], [reaped]]);
     expect(a.stats().gone.dead + a.stats().gone.left).toBe(1);
     await cluster.kill(left);
     await cluster.restart(reaped);

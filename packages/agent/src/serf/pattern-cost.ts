@@ -87,9 +87,9 @@ export function partsOf(pattern: string): number {
   /** The number of parts in the last item, to which a following repetition applies. */
   let last = 0;
   for (const [token] of pattern.matchAll(TOKEN)) {
-    const [, least, most] = /^\{(\d+)(?:,(\d*))?\}$/u.exec(token) ?? [];
-    if (least !== undefined) {
-      const more = last * (Math.max(1, Number(least), Number(most ?? 0)) - 1);
+    const [, min, max] = /^\{(\d+)(?:,(\d*))?\}$/u.exec(token) ?? [];
+    if (min !== undefined) {
+      const more = last * (Math.max(1, Number(min), Number(max ?? 0)) - 1);
       parts += more;
       last += more;
     } else if (token === "\\Q\\E" || /^\(.*\)$/u.test(token)) {

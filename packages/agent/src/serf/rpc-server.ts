@@ -67,10 +67,10 @@ export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> 
  * if every connection has a stream.
  */
 function freeCapacity(connections: Set<RpcConnection>): boolean {
-  const [least] = [...connections].toSorted((a, b) => a.stake - b.stake);
-  if (least === undefined || least.stake === 2) return false;
-  connections.delete(least);
-  least.refuse(`${FULL}, and a new client has replaced this one`);
+  const [min] = [...connections].toSorted((a, b) => a.stake - b.stake);
+  if (min === undefined || min.stake === 2) return false;
+  connections.delete(min);
+  min.refuse(`${FULL}, and a new client has replaced this one`);
   return true;
 }
 

@@ -153,8 +153,8 @@ export class SerfSnapshot {
   #append(line: string): void {
     const text = recordOf(line);
     try {
-      const most = Math.max(MIN_BYTES, BYTES_A_MEMBER * this.#members.size);
-      if (this.#isIncomplete || this.#bytes + text.length > most) this.#compact();
+      const max = Math.max(MIN_BYTES, BYTES_A_MEMBER * this.#members.size);
+      if (this.#isIncomplete || this.#bytes + text.length > max) this.#compact();
       appendFileSync(this.#file, text, { mode: 0o600 });
       this.#bytes += Buffer.byteLength(text);
       this.#hasFailed = false;

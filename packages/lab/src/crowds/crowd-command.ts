@@ -101,9 +101,9 @@ export function parseCrowdCommand({ number, text }: ScenarioLine): CrowdCommand 
 
 /**
  * Parses a whole number. Returns NaN if the string is not a whole number, or if the number exceeds
- * `most`.
+ * `max`.
  */
-function wholeOf(text: string, most: number): number {
+function wholeOf(text: string, max: number): number {
   const value = /^\d{1,10}$/u.test(text) ? Number(text) : NaN;
-  return value <= most ? value : NaN;
+  return value <= max ? value : NaN;
 }

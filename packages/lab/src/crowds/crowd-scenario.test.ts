@@ -23,12 +23,12 @@ describe("the scenario of a crowd", () => {
     ["anti-entropy", 20, 2000],
     ["plumtree", 10, 200],
     ["average", 10, 200],
-  ])("counts the bytes that its nodes send: %s", (protocol, least, most) => {
+  ])("counts the bytes that its nodes send: %s", (protocol, min, max) => {
     const publish = protocol === "average" ? "" : "publish n1\n";
     const last = momentsOf(`crowd 50 ${protocol} seed=7\n${publish}run 9 rounds`).at(-1);
     const perMessage = (last?.bytes ?? 0) / (last?.sent ?? 1);
-    expect(perMessage).toBeGreaterThan(least);
-    expect(perMessage).toBeLessThan(most);
+    expect(perMessage).toBeGreaterThan(min);
+    expect(perMessage).toBeLessThan(max);
   });
 
   it("is known by its first command", () => {

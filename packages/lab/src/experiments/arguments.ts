@@ -115,13 +115,13 @@ function offSwitch(name: string): Option {
  */
 function valuesOf(spec: OptionSpec, text: string, flag: string): unknown[] {
   return text.split(",").flatMap((part) => {
-    const [, least, most, step] = /^(.+?)\.\.([^:]+)(?::(.+))?$/u.exec(part) ?? [];
-    if (least === undefined || most === undefined || spec.kind === "span") {
+    const [, min, max, step] = /^(.+?)\.\.([^:]+)(?::(.+))?$/u.exec(part) ?? [];
+    if (min === undefined || max === undefined || spec.kind === "span") {
       return [valueOfKind(spec, part, flag)];
     }
     if (spec.kind === "word") throw expected(flag, `one of ${spec.choices?.join(", ")}`, part);
-    const from = valueOfKind(spec, least, flag) as number;
-    const to = valueOfKind(spec, most, flag) as number;
+    const from = valueOfKind(spec, min, flag) as number;
+    const to = valueOfKind(spec, max, flag) as number;
     const by = step === undefined ? 1 : parseNumber(step, flag);
     if (from > to) throw expected(flag, "the smaller value first", text);
     if (by === 0 || (to - from) / by > MAX_CELLS) throw expected(flag, "fewer steps", text);
@@ -142,8 +142,8 @@ function valueOfKind(spec: OptionSpec, text: string, flag: string): unknown {
       return text;
     }
     case "span": {
-      const [least = "", most = least] = text.split("..");
-      const range = [parseNumber(least, flag), parseNumber(most, flag)];
+      const [min = "", max = min] = text.split("..");
+      const range = [parseNumber(min, flag), parseNumber(max, flag)];
       if ((range[0] as number) > (range[1] as number)) {
         throw expected(flag, "the smaller value first", text);
       }
@@ -235,11 +235,11 @@ export function parseNumber(text: string, flag: string): number {
   return isPercent ? value / 100 : value;
 }
 
-export function parseWhole(least: number): (text: string, flag: string) => number {
+export function parseWhole(min: number): (text: string, flag: string) => number {
   return (text, flag) => {
     const value = parseNumber(text, flag);
-    if (Number.isInteger(value) && value >= least) return value;
-    throw expected(flag, `a whole number of ${least} or more`, text);
+    if (Number.isInteger(value) && value >= min) return value;
+    throw expected(flag, `a whole number of ${min} or more`, text);
   };
 }
 

@@ -121,9 +121,9 @@ async function run(
   return samples.includes(undefined) ? EXIT.failed : EXIT.ok;
 }
 
-function whole(flag: string, least: number): (text: string) => number {
+function whole(flag: string, min: number): (text: string) => number {
   return (text) => {
-    const value = parseWhole(least)(text, flag);
+    const value = parseWhole(min)(text, flag);
     if (value > 0xffff_ffff)
       throw new UsageError(`${flag}: expected at most 4294967295, got ${value}`);
     return value;

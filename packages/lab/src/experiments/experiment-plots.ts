@@ -95,15 +95,15 @@ function curvePlots(
 function histogram(title: string, of: string, cells: readonly MeasuredCell[]): Plot {
   const all = cells.map(({ values }) => valuesOf(values, of).filter((one) => Number.isFinite(one)));
   const flat = all.flat();
-  const [least, most] = flat.reduce(
+  const [min, max] = flat.reduce(
     ([low, high], value) => [Math.min(low, value), Math.max(high, value)],
     [Infinity, -Infinity],
   ) as [number, number];
   const areWhole = flat.every((value) => Number.isInteger(value));
-  const isNarrow = areWhole && most - least < MAX_COLUMNS;
-  const width = isNarrow ? 1 : roundStep((most - least) / COLUMNS);
-  const first = isNarrow ? least : Math.floor(least / width) * width;
-  const count = Math.floor((most - first) / width) + 1;
+  const isNarrow = areWhole && max - min < MAX_COLUMNS;
+  const width = isNarrow ? 1 : roundStep((max - min) / COLUMNS);
+  const first = isNarrow ? min : Math.floor(min / width) * width;
+  const count = Math.floor((max - first) / width) + 1;
   const series = cells.map((cell, index) => {
     const counts = Array.from({ length: count }, () => 0);
     const values = all[index] as number[];
@@ -127,10 +127,10 @@ function histogram(title: string, of: string, cells: readonly MeasuredCell[]): P
 }
 
 /** Rounds up to 1, 2 or 5 times a power of ten. */
-function roundStep(least: number): number {
-  if (!(least > 0)) return 1;
-  const ten = 10 ** Math.floor(Math.log10(least));
-  return ten * ([1, 2, 5].find((step) => step * ten >= least) ?? 10);
+function roundStep(min: number): number {
+  if (!(min > 0)) return 1;
+  const ten = 10 ** Math.floor(Math.log10(min));
+  return ten * ([1, 2, 5].find((step) => step * ten >= min) ?? 10);
 }
 
 /**

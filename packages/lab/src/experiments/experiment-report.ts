@@ -117,12 +117,12 @@ function curveText(spec: CurveSpec, { measures }: Experiment, cell: MeasuredCell
   const title = `${spec.title}: ${measures[spec.y] ?? ""}, by ${measures[spec.x] ?? spec.x}`;
   if (new Set(y).size === 1) return `${title}: always ${figure(y[0] as number)}`;
   const theory = spec.theory?.at(cell.parameters, x);
-  const most = Math.max(...y, 0);
+  const max = Math.max(...y, 0);
   const every = Math.ceil(x.length / POINTS);
   const rows = x.flatMap((at, index) => {
     if (index % every !== 0) return [];
     const value = y[index] as number;
-    const bar = "#".repeat(most === 0 ? 0 : Math.round((BAR * value) / most));
+    const bar = "#".repeat(max === 0 ? 0 : Math.round((BAR * value) / max));
     const others = further.map((curve) => figure(curve.y[curve.x.indexOf(at)] ?? NaN));
     const expected = theory === undefined ? [] : [figure(theory[index] as number)];
     return [[figure(at, 6), figure(value), ...others, ...expected, bar]];

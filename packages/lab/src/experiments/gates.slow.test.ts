@@ -35,11 +35,11 @@ test.each([
       joins: 2,
     });
     const first = summary(life["firstMs"] ?? []);
-    const least = suspicionTimeout(4, n, 1000);
+    const min = suspicionTimeout(4, n, 1000);
     // A probe begins after a period in the mean and takes one; confirmations come within a second.
-    expect(first.p50).toBeGreaterThan(least + 1000);
-    expect(first.p50).toBeLessThan(least + 4000);
-    expect(summary(life["fullMs"] ?? []).max).toBeLessThan(least + 14_000);
+    expect(first.p50).toBeGreaterThan(min + 1000);
+    expect(first.p50).toBeLessThan(min + 4000);
+    expect(summary(life["fullMs"] ?? []).max).toBeLessThan(min + 14_000);
     expect(sum(life["crashMissed"] ?? [])).toBe(0);
     expect(sum(life["falsePositives"] ?? [])).toBe(0);
     expect(summary(life["newsMs"] ?? []).p50).toBeLessThan(1500);

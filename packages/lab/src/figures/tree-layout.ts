@@ -26,7 +26,7 @@ export function treeLayout(
       1,
       below.reduce((sum, child) => sum + (leaves[child] ?? 0), 0),
     );
-    depths[node] = below.reduce((most, child) => Math.max(most, 1 + (depths[child] ?? 0)), 0);
+    depths[node] = below.reduce((max, child) => Math.max(max, 1 + (depths[child] ?? 0)), 0);
   }
   const rings = Math.max(1, depths[root] ?? 1);
   const places: (TreePlace | undefined)[] = neighbours.map(() => undefined);

@@ -254,11 +254,11 @@ function ofSwim(variant: string): (results: Results) => Estimate {
   };
 }
 
-function falsePositives(variant: string, paper: string, most: number): PaperValue {
+function falsePositives(variant: string, paper: string, max: number): PaperValue {
   return {
     what: `${variant}, %`,
     paper,
-    expected: most,
+    expected: max,
     tolerance: 0,
     bound: "most",
     why: BLOCKED,

@@ -139,11 +139,11 @@ export function caseSize(paperCase: PaperCase, quick: boolean): string {
   const count = runs === 1 ? "1 run" : `${runs} runs`;
   const [used, full] = [variantsOf(paperCase, quick), paperCase.variants];
   if (isDeepStrictEqual(used, full)) return count;
-  const [nodes, fullNodes] = [mostNodes(used), mostNodes(full)];
+  const [nodes, fullNodes] = [maxNodes(used), maxNodes(full)];
   return `${count}, ${nodes === fullNodes ? "reduced workload" : `${nodes} nodes instead of ${fullNodes}`}`;
 }
 
-function mostNodes(variants: PaperCase["variants"]): string {
+function maxNodes(variants: PaperCase["variants"]): string {
   const sizes = Object.values(variants)
     .flat()
     .map((set) => ("n" in set ? Number(set.n) : 0));

@@ -121,8 +121,8 @@ function costOf({ seed, nodes, wire, parts }: SeedJob): number {
 
 /** @throws UsageError */
 export function nodesOf(text: string): readonly [least: number, most: number] {
-  const [, least, most = least] = /^(\d+)(?:\.\.(\d+))?$/u.exec(text) ?? [];
-  const nodes = [Number(least), Number(most)] as const;
+  const [, min, max = min] = /^(\d+)(?:\.\.(\d+))?$/u.exec(text) ?? [];
+  const nodes = [Number(min), Number(max)] as const;
   try {
     planOf(1, { nodes });
   } catch (error) {

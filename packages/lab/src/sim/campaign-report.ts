@@ -104,7 +104,7 @@ function tookText({ seconds, cpuSeconds }: Elapsed): string {
 
 function failureText(
   result: SeedResult,
-  [least, most]: readonly [number, number],
+  [min, max]: readonly [number, number],
   parts: string | undefined,
 ): string {
   const { seed, violation, scenario, shrunk, wire } = result;
@@ -112,7 +112,7 @@ function failureText(
   const { checker, at, node, message } = violation;
   const lines = [
     `seed ${seed}: ${checker} at ${Math.round(at)} ms: ${node} ${message}`,
-    `  again: hearsay sim campaign --seeds 1 --seed ${seed} --nodes ${least}..${most} --wire ${wire}${parts === undefined ? "" : ` --with ${parts}`}`,
+    `  again: hearsay sim campaign --seeds 1 --seed ${seed} --nodes ${min}..${max} --wire ${wire}${parts === undefined ? "" : ` --with ${parts}`}`,
     ...(shrunk ?? scenario)
       .trimEnd()
       .split("\n")

@@ -28,11 +28,11 @@ export class Counts {
 
   /** @throws Error */
   check(running: readonly HearsayNode[]): void {
-    const least = running.reduce((sum, node) => sum + (this.#added.get(node) ?? 0), 0);
+    const min = running.reduce((sum, node) => sum + (this.#added.get(node) ?? 0), 0);
     for (const node of running) {
       const { value } = node.counter("writes");
-      if (value >= least && value <= this.#asked) continue;
-      throw new Error(`${node.name} counts ${value}, expected ${least} to ${this.#asked}`);
+      if (value >= min && value <= this.#asked) continue;
+      throw new Error(`${node.name} counts ${value}, expected ${min} to ${this.#asked}`);
     }
   }
 }

@@ -14,9 +14,9 @@ members a
 
 it("runs a scenario in parts with the same results", () => {
   const progress = new ScenarioProgress(SCENARIO, false, new MemoryTerminal());
-  const told = progress.first(() =>
+  const reported = progress.first(() =>
     runScenarioWith(SCENARIO, progress.runner(new ScenarioRunner())),
   );
-  expect(progress.second(() => runScenario(SCENARIO))).toBe(told);
-  expect(told).toMatch(/b.*dead/u);
+  expect(progress.second(() => runScenario(SCENARIO))).toBe(reported);
+  expect(reported).toMatch(/b.*dead/u);
 });

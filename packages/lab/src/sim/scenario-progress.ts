@@ -63,7 +63,7 @@ export class ScenarioProgress {
     this.#done = done;
     // The length of `run until agreed` is not known in advance, so the elapsed virtual time is
     // shown too.
-    const passed = { ms: this.#passedMs, rounds: 0, leastLeftMs: 0 };
+    const passed = { ms: this.#passedMs, rounds: 0, minLeftMs: 0 };
     this.#line.reach(done, simulatedText(passed, false));
   }
 

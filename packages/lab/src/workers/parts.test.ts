@@ -6,13 +6,13 @@ import type { Simulated } from "./parts.ts";
 afterEach(() => receiveParts(undefined));
 
 it("tells the rounds of a simulation that knows nothing of it", () => {
-  const told: Simulated[] = [];
-  receiveParts((_, simulated) => void (simulated !== undefined && told.push(simulated)));
+  const reported: Simulated[] = [];
+  receiveParts((_, simulated) => void (simulated !== undefined && reported.push(simulated)));
   const rounds = withSimulationProgress(() => {
     const crowd = new Crowd({ seed: 1, size: 2, tenants: () => [] });
     let count = 0;
-    for (; told.length < 2; count++) crowd.round(1);
+    for (; reported.length < 2; count++) crowd.round(1);
     return count;
   });
-  expect(told.reduce((sum, one) => sum + one.rounds, 0)).toBe(rounds);
+  expect(reported.reduce((sum, one) => sum + one.rounds, 0)).toBe(rounds);
 });

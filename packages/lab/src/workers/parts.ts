@@ -21,7 +21,7 @@ export interface Simulated {
   readonly ms: number;
   readonly rounds: number;
   /** A lower bound for the remaining real time of the job, or 0 if it is unknown. */
-  readonly leastLeftMs: number;
+  readonly minLeftMs: number;
 }
 
 export type PartListener = (change: number, simulated?: Simulated) => void;
@@ -67,9 +67,9 @@ export function withSimulationProgress<T>(job: () => T): T {
     ms += passage.ms;
     rounds += passage.rounds;
     const now = performance.now();
-    const leastLeftMs = stretch.leftMs(passage, now);
+    const minLeftMs = stretch.leftMs(passage, now);
     if (now - sentAt < EVERY_MS) return;
-    send(0, { ms, rounds, leastLeftMs });
+    send(0, { ms, rounds, minLeftMs });
     [ms, rounds, sentAt] = [0, 0, now];
   });
   try {

@@ -44,10 +44,10 @@ it("counts the time left down until more is done", () => {
 });
 
 it.each([
-  [{ ms: 0, rounds: 0, leastLeftMs: 0 }, ""],
-  [{ ms: 1340, rounds: 0, leastLeftMs: 0 }, ", 1.3 s simulated"],
-  [{ ms: 0, rounds: 12.25, leastLeftMs: 0 }, ", 12.3 rounds simulated"],
-  [{ ms: 90_000, rounds: 0, leastLeftMs: 20_000 }, ", 90 s simulated, at least 20 s left"],
+  [{ ms: 0, rounds: 0, minLeftMs: 0 }, ""],
+  [{ ms: 1340, rounds: 0, minLeftMs: 0 }, ", 1.3 s simulated"],
+  [{ ms: 0, rounds: 12.25, minLeftMs: 0 }, ", 12.3 rounds simulated"],
+  [{ ms: 90_000, rounds: 0, minLeftMs: 20_000 }, ", 90 s simulated, at least 20 s left"],
 ])("a run whose end is not known tells what is over: %j", (simulated, expected) => {
   expect(simulatedText(simulated, true)).toBe(expected);
 });

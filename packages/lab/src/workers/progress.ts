@@ -48,7 +48,7 @@ export async function withProgress<T>(
   const batches: Batch[] = [];
   /** The sum of the completed fractions of the running jobs. */
   let parts = 0;
-  let simulated: Simulated = { ms: 0, rounds: 0, leastLeftMs: 0 };
+  let simulated: Simulated = { ms: 0, rounds: 0, minLeftMs: 0 };
   const began = performance.now();
   /** When `done` or `parts` last changed. */
   let changedAt = began;
@@ -69,7 +69,7 @@ export async function withProgress<T>(
       signal: controller.signal,
       step: () => {
         done++;
-        simulated = { ...simulated, leastLeftMs: 0 };
+        simulated = { ...simulated, minLeftMs: 0 };
         changedAt = performance.now();
         show();
       },
@@ -82,11 +82,11 @@ export async function withProgress<T>(
         parts = Math.max(0, parts + change);
         if (change !== 0) changedAt = performance.now();
         if (more !== undefined) {
-          const { leastLeftMs } = more;
+          const { minLeftMs } = more;
           simulated = {
             ms: simulated.ms + more.ms,
             rounds: simulated.rounds + more.rounds,
-            leastLeftMs,
+            minLeftMs,
           };
         }
         show();
@@ -132,11 +132,11 @@ export function timeLeft(done: number, all: number, passedMs: number, sinceMs = 
  * the end is unknown.
  * @param withLeft whether to include the lower bound for the remaining time
  */
-export function simulatedText({ ms, rounds, leastLeftMs }: Simulated, withLeft: boolean): string {
+export function simulatedText({ ms, rounds, minLeftMs }: Simulated, withLeft: boolean): string {
   if (ms === 0 && rounds === 0) return "";
   const virtual = ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : timeText(ms);
   const far = rounds > 0 ? `${rounds.toFixed(rounds < 100 ? 1 : 0)} rounds` : virtual;
-  const left = withLeft && leastLeftMs > 0 ? `, at least ${timeText(leastLeftMs)} left` : "";
+  const left = withLeft && minLeftMs > 0 ? `, at least ${timeText(minLeftMs)} left` : "";
   return `, ${far} simulated${left}`;
 }
 

@@ -87,8 +87,8 @@ export function DayStrip({ history, members, now }: DayStripProps) {
  * as much space below the values as the values span.
  */
 function rangeOf(values: readonly number[]): [least: number, most: number] {
-  const [least, most] = [Math.min(...values), Math.max(...values)];
-  const margin = Math.max(1, Math.ceil((most - least) / 8));
-  if (most <= FEW) return [0, most + margin];
-  return [Math.max(0, least - Math.max(5, most - least)), most + margin];
+  const [min, max] = [Math.min(...values), Math.max(...values)];
+  const margin = Math.max(1, Math.ceil((max - min) / 8));
+  if (max <= FEW) return [0, max + margin];
+  return [Math.max(0, min - Math.max(5, max - min)), max + margin];
 }

@@ -56,8 +56,8 @@ export function latestEntries(events: readonly EventJson[], isWhole: boolean): T
   return lines.slice(0, MAX_LINES).map(({ newest, names, oldestAt }) => {
     const entry = eventEntry(newest);
     if (names.size < 2) return entry;
-    const least = oldestAt - knownFrom <= TOGETHER_MS ? "At least " : "";
-    const text = `${least}${figure(names.size)} members ${OF_MANY[newest.type]}`;
+    const min = oldestAt - knownFrom <= TOGETHER_MS ? "At least " : "";
+    const text = `${min}${figure(names.size)} members ${OF_MANY[newest.type]}`;
     return { at: entry.at, tone: entry.tone, text, detail: nameList([...names]) };
   });
 }

@@ -164,7 +164,7 @@ function optionsOf(
     scales: {
       x: { time: hasTimes, range: () => [latest.current.from, latest.current.to] },
       y: { range: () => [...latest.current.range] as [number, number] },
-      own: { range: (_, _least, most) => [0, Math.max(1, most)] },
+      own: { range: (_, _least, max) => [0, Math.max(1, max)] },
     },
     axes: [
       {

@@ -16,12 +16,12 @@ export function CrowdCurves({ run, at, onTime }: ScenarioPlotProps<CrowdRun>) {
   const { moments, endsAt } = run;
   const { states, traffic, mostStates, mostMessages } = useMemo(() => {
     const [about, sent] = [stateLines(moments), trafficLines(moments)];
-    const most = (lines: readonly PlotLine[]): number =>
+    const max = (lines: readonly PlotLine[]): number =>
       Math.max(
         1,
         ...lines.filter(({ hasOwnScale }) => !hasOwnScale).flatMap(({ values }) => values),
       );
-    return { states: about, traffic: sent, mostStates: most(about), mostMessages: most(sent) };
+    return { states: about, traffic: sent, mostStates: max(about), mostMessages: max(sent) };
   }, [run]);
   const shared = {
     x: moments.map(({ round }) => round),

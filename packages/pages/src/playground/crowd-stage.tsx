@@ -66,8 +66,8 @@ export function CrowdStage({ run, at, chosen }: CrowdStageProps) {
 }
 
 function valuesText(moment: CrowdMoment): string {
-  const [least, most] = rangeOf(moment).map((value) => value.toFixed(1));
-  return `Values from ${least} to ${most}, on average ${meanOf(moment).toFixed(1)}`;
+  const [min, max] = rangeOf(moment).map((value) => value.toFixed(1));
+  return `Values from ${min} to ${max}, on average ${meanOf(moment).toFixed(1)}`;
 }
 
 function Legend({ moment }: { moment: CrowdMoment }) {

@@ -274,7 +274,7 @@ const average: CrowdChapter = {
   ],
   frames: (run) => {
     const size = last(run).states.length;
-    const [least, most] = rangeOf(run.moments[5] ?? last(run));
+    const [min, max] = rangeOf(run.moments[5] ?? last(run));
     return [
       {
         at: 0,
@@ -283,7 +283,7 @@ const average: CrowdChapter = {
       },
       {
         at: Math.min(5, run.endsAt),
-        title: `After 5 rounds the numbers are between ${least.toFixed(0)} and ${most.toFixed(0)}.`,
+        title: `After 5 rounds the numbers are between ${min.toFixed(0)} and ${max.toFixed(0)}.`,
         text: "An exchange changes both numbers, but not their sum, so the average stays the same while the differences shrink.",
       },
       {

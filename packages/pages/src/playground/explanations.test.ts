@@ -40,8 +40,8 @@ it("explains what the node itself would, at any time", () => {
     if (at === undefined) continue;
     for (const observer of ["n1", "n3", "n5"]) {
       for (const about of run.names) {
-        const told = explain(at, observer, about).filter((words) => !OWN.test(words));
-        expect(told).toEqual(fromNode(runner, observer, about));
+        const reported = explain(at, observer, about).filter((words) => !OWN.test(words));
+        expect(reported).toEqual(fromNode(runner, observer, about));
       }
     }
   }

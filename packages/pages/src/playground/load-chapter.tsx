@@ -26,7 +26,7 @@ export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
     measure().catch((error: Error) => setFailure(error.message));
     return () => worker.close();
   }, []);
-  const most = Math.max(1, ...loads.map(({ packets }) => packets));
+  const maximum = Math.max(1, ...loads.map(({ packets }) => packets));
   return (
     <section class="load">
       <h1>A node does the same work among 5 nodes and among 500.</h1>
@@ -55,7 +55,7 @@ export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
                     "…"
                   ) : (
                     <span class="bar">
-                      <meter min={0} max={most} value={load.packets} aria-hidden="true" />
+                      <meter min={0} max={maximum} value={load.packets} aria-hidden="true" />
                       {load.packets.toFixed(1)}
                     </span>
                   )}

@@ -10,9 +10,11 @@ import { CHAPTERS } from "./tour.ts";
 describe.each(CHAPTERS)("the chapter $name", ({ choices, frames, outcome }) => {
   it.each(choices)("has frames in order of time and complete captions: $name", ({ scenario }) => {
     const run = runText(scenario);
-    const told = frames(run);
-    expect(told.map(({ at }) => at)).toEqual(told.map(({ at }) => at).toSorted((a, b) => a - b));
-    for (const { at, title, text } of told) {
+    const reported = frames(run);
+    expect(reported.map(({ at }) => at)).toEqual(
+      reported.map(({ at }) => at).toSorted((a, b) => a - b),
+    );
+    for (const { at, title, text } of reported) {
       expect(at).toBeGreaterThanOrEqual(0);
       expect(at).toBeLessThanOrEqual(run.endsAt);
       expect(`${title} ${text} ${outcome(run)}`).not.toMatch(/NaN|Infinity| -\d|undefined /u);

@@ -15,8 +15,8 @@ export function treePlaces(moments: readonly CrowdMoment[]): readonly TreePlace[
 function spreadOut(places: readonly TreePlace[]): readonly TreePlace[] {
   const scale = (of: 0 | 1): ((place: TreePlace) => number) => {
     const all = places.map((place) => place[of]);
-    const [least, most] = [Math.min(...all), Math.max(...all)];
-    return (place) => (most === least ? 0.5 : (place[of] - least) / (most - least));
+    const [min, max] = [Math.min(...all), Math.max(...all)];
+    return (place) => (max === min ? 0.5 : (place[of] - min) / (max - min));
   };
   const [x, y] = [scale(0), scale(1)];
   return places.map((place) => [x(place), y(place)]);

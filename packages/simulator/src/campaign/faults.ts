@@ -175,8 +175,8 @@ const firewall: Fault = {
 };
 
 /** Creates a fault that affects a random percentage of the packets on all links. */
-function share(name: string, command: string, mostPercent: number): Fault {
-  return { name, commands: (_, rng) => [`${command} ${rng.below(mostPercent + 1)}%`] };
+function share(name: string, command: string, maxPercent: number): Fault {
+  return { name, commands: (_, rng) => [`${command} ${rng.below(maxPercent + 1)}%`] };
 }
 
 const delay: Fault = {

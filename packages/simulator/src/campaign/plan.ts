@@ -122,10 +122,10 @@ const PACE: Pace = {
 /** @throws HearsayError `ERR_OPTION` */
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   PLAN_OPTIONS.resolve(options);
-  const [least, most] = options.nodes ?? [2, 64];
-  checkNodeRange([least, most], 2, MAX_NODES);
+  const [min, max] = options.nodes ?? [2, 64];
+  checkNodeRange([min, max], 2, MAX_NODES);
   const rng = new Sfc32(seed);
-  const nodes = nodesOf(least, most, rng);
+  const nodes = nodesOf(min, max, rng);
   const preset = pickOne(PRESETS, rng);
   const has = (option: boolean | undefined, from: Rng): boolean => {
     const isDrawn = from.below(ONE_IN) === 0;
@@ -260,8 +260,8 @@ function ending(planned: PlannedNodes, preset: MembershipPreset, rng: Rng): stri
  * Draws a cluster size that favours small clusters: first a random power of two, then a number
  * below it.
  */
-function nodesOf(least: number, most: number, rng: Rng): number {
-  const bits = 33 - Math.clz32(most - least);
-  const span = Math.min(most - least, (1 << rng.below(bits)) - 1);
-  return least + rng.below(span + 1);
+function nodesOf(min: number, max: number, rng: Rng): number {
+  const bits = 33 - Math.clz32(max - min);
+  const span = Math.min(max - min, (1 << rng.below(bits)) - 1);
+  return min + rng.below(span + 1);
 }

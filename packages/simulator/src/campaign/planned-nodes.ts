@@ -180,10 +180,10 @@ export class PlannedNodes {
     return names[this.#rng.below(names.length)] as string;
   }
 
-  /** Picks between one and `most` of these nodes, and keeps their order. */
-  some(names: readonly string[], most: number): string[] {
+  /** Picks between one and `max` of these nodes, and keeps their order. */
+  some(names: readonly string[], max: number): string[] {
     let left = names.length;
-    let open = 1 + this.#rng.below(Math.min(most, names.length));
+    let open = 1 + this.#rng.below(Math.min(max, names.length));
     return names.filter(() => {
       const isChosen = this.#rng.below(left--) < open;
       if (isChosen) open--;

@@ -32,9 +32,16 @@ export function pickOne<T>(all: readonly T[], rng: Rng): T {
 
 /** Checks the option `nodes`. @throws HearsayError `ERR_OPTION` */
 export function checkNodeRange(nodes: readonly [number, number], min: number, max: number): void {
-  const [least, most] = nodes;
-  if (!(Number.isInteger(least) && Number.isInteger(most) && min <= least && least <= most)) {
+  const [minimum, maximum] = nodes;
+  if (
+    !(
+      Number.isInteger(minimum) &&
+      Number.isInteger(maximum) &&
+      min <= minimum &&
+      minimum <= maximum
+    )
+  ) {
     throw optionError("nodes", `two whole numbers of ${min} or more, the smaller first`, nodes);
   }
-  if (most > max) throw optionError("nodes", `at most ${max}`, most);
+  if (maximum > max) throw optionError("nodes", `at most ${max}`, maximum);
 }

@@ -71,12 +71,12 @@ test("a program that trusts the wall clock fails, and one step of a clock is lef
 
 test("a protocol that sends its updates once fails where a datagram can be lost", async () => {
   const toldOnce = (): Trial => {
-    const heard = new Set(["n1"]);
+    const received = new Set(["n1"]);
     return {
       options: { ...options, tenants: () => [new Toy() as Tenant<Message, Command>] },
       program: async (node, platform) => {
         node.on("tenant", ({ event }) => {
-          if ("text" in event && String(event.text).startsWith("note 7 ")) heard.add(node.name);
+          if ("text" in event && String(event.text).startsWith("note 7 ")) received.add(node.name);
         });
         if (node.name !== "n1") return;
         await platform.sleep("3s");
@@ -84,7 +84,7 @@ test("a protocol that sends its updates once fails where a datagram can be lost"
           node.command("toy", { type: "tell", to: address, n: 7 });
         }
       },
-      check: (cluster) => cluster.until(() => heard.has("n2"), { within: "10s" }),
+      check: (cluster) => cluster.until(() => received.has("n2"), { within: "10s" }),
     };
   };
   expect(await runCampaign(toldOnce, { seeds: 5, nodes: [2, 2], faults: ["drift"] })).toBeDefined();

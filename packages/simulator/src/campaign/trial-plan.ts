@@ -53,11 +53,11 @@ const PACE: Pace = {
  */
 export function planTrial(seed: number, options: TrialPlanOptions = {}): string {
   TRIAL_PLAN_OPTIONS.resolve(options);
-  const [least, most] = options.nodes ?? [2, 5];
-  checkNodeRange([least, most], 1, MAX_NODES);
+  const [min, max] = options.nodes ?? [2, 5];
+  checkNodeRange([min, max], 1, MAX_NODES);
   const faults = trialFaults(options.faults);
   const rng = new Sfc32(seed);
-  const nodes = least + rng.below(most - least + 1);
+  const nodes = min + rng.below(max - min + 1);
   const planned = new PlannedNodes(nodes, rng);
   const lines = [`cluster ${planned.range} seed=${seed}`];
   const drawn = swarmOf(faults, rng);

@@ -81,7 +81,7 @@ function violationOf(
 }
 
 /** Changes what an event says of its member. */
-function told(event: WorldEvent, change: Partial<MemberEvent["member"]>): WorldEvent {
+function reported(event: WorldEvent, change: Partial<MemberEvent["member"]>): WorldEvent {
   const { member, ...rest } = event.event as MembershipEvent;
   return { ...event, event: { ...rest, member: { ...member, ...change } } as MembershipEvent };
 }
@@ -118,7 +118,7 @@ describe("a planted bug is caught:", () => {
     const { checker, message } = violationOf((event) => {
       if (is(event, "fail", "c")) deadAs = (event.event as MemberEvent).member.incarnation;
       return is(event, "join", "c") && deadAs > 0
-        ? [told(event, { incarnation: deadAs as never })]
+        ? [reported(event, { incarnation: deadAs as never })]
         : [event];
     });
     expect(checker).toBe("stories");
@@ -127,7 +127,7 @@ describe("a planted bug is caught:", () => {
 
   test("an incarnation that its owner has never had", () => {
     const { checker, message } = violationOf((event) => {
-      return is(event, "update", "a") ? [told(event, { incarnation: 999 as never })] : [event];
+      return is(event, "update", "a") ? [reported(event, { incarnation: 999 as never })] : [event];
     });
     expect(checker).toBe("incarnations");
     expect(message).toContain("a with incarnation 999, but its highest incarnation is");
@@ -135,7 +135,7 @@ describe("a planted bug is caught:", () => {
 
   test("a member that nobody is", () => {
     const { checker, message } = violationOf((event) => {
-      return is(event, "join", "b") ? [told(event, { name: "ghost" })] : [event];
+      return is(event, "join", "b") ? [reported(event, { name: "ghost" })] : [event];
     });
     expect(checker).toBe("incarnations");
     expect(message).toBe("reports the member ghost, which never existed");
@@ -144,16 +144,16 @@ describe("a planted bug is caught:", () => {
   test("tags that are not what was told", () => {
     const { checker } = violationOf((event) => {
       const { type, member } = event.event as MembershipEvent;
-      const isTold = type === "update" && member.name === "a";
-      return isTold ? [told(event, { tags: new Map() })] : [event];
+      const isReported = type === "update" && member.name === "a";
+      return isReported ? [reported(event, { tags: new Map() })] : [event];
     });
     expect(checker).toBe("replay");
   });
 
   test("a member that is somewhere else for one of the others", () => {
     const { checker, message } = violationOf((event) => {
-      const isTold = event.node === "d" && is(event, "join", "b");
-      return isTold ? [told(event, { address: parseAddress("10.9.9.9:1") })] : [event];
+      const isReported = event.node === "d" && is(event, "join", "b");
+      return isReported ? [reported(event, { address: parseAddress("10.9.9.9:1") })] : [event];
     });
     expect(checker).toBe("metadata");
     expect(message).toMatch(
@@ -163,8 +163,8 @@ describe("a planted bug is caught:", () => {
 
   test("tags that one has wrong, although it has the incarnation right", () => {
     const { checker, message } = violationOf((event) => {
-      const isTold = event.node === "d" && is(event, "update", "a");
-      return isTold ? [told(event, { tags: new Map([["role", "web"]]) })] : [event];
+      const isReported = event.node === "d" && is(event, "update", "a");
+      return isReported ? [reported(event, { tags: new Map([["role", "web"]]) })] : [event];
     });
     expect(checker).toBe("metadata");
     expect(message).toMatch(
@@ -174,7 +174,7 @@ describe("a planted bug is caught:", () => {
 
   test("a table that grows beyond its limit", () => {
     const { checker, message } = violationOf(undefined, (cluster) => {
-      const eachStore = (visit: (what: string, size: number, most: number) => void): void =>
+      const eachStore = (visit: (what: string, size: number, max: number) => void): void =>
         visit("forgotten names", 20_000, 16_384);
       Object.defineProperty(cluster.membership("a"), "eachStore", { value: eachStore });
     });
@@ -322,7 +322,7 @@ describe("a planted bug is caught:", () => {
 
   test("an unknown peer that gets into a table", () => {
     const { checker, message } = violationOf(
-      (event) => (is(event, "leave", "e") ? [told(event, { name: "x" })] : [event]),
+      (event) => (is(event, "leave", "e") ? [reported(event, { name: "x" })] : [event]),
       (cluster) => {
         cluster.add("x");
         cluster.secrets.only("x", ["stolen"]);

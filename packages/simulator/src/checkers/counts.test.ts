@@ -35,9 +35,9 @@ function scene(mangle: (delta: Delta<number>) => Delta<number> = (delta) => delt
     const asked = { type: "add", amount, awaited: undefined } as const;
     return stores.get(node)?.mutate(asked, turn(node)) as Uint8Array;
   };
-  const tell = (node: string, told: Uint8Array): void => {
+  const tell = (node: string, reported: Uint8Array): void => {
     const store = stores.get(node) as MapStore;
-    const delta = store.codec.readDelta(told) as Delta<number>;
+    const delta = store.codec.readDelta(reported) as Delta<number>;
     store.take(node === "b" ? mangle(delta) : delta, turn(node));
   };
   const differences = () => checker.differences(["a", "b"]);
@@ -48,7 +48,7 @@ describe("the checker of counters", () => {
   test("says nothing of counters that come to the same, whatever is told twice", () => {
     const { checker, complaints, differences, count, tell } = scene();
     const [one, two, other] = [count("a", 3), count("a", 4), count("b", -1)];
-    for (const told of [two, one, two]) tell("b", told);
+    for (const reported of [two, one, two]) tell("b", reported);
     tell("a", other);
     expect([complaints, differences(), checker.contents(["b"])]).toEqual([[], [], "counters at 6"]);
     expect(checker.looks).toBe(5);

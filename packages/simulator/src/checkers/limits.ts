@@ -36,8 +36,8 @@ export class Limits implements Checker {
       if (messages > QUEUE.maxMessages) tooMuch = `${tenant} has ${messages} messages in its queue`;
       if (bytes > QUEUE.maxBytes) tooMuch = `${tenant} has ${bytes} bytes in its queue`;
     });
-    cluster.membership(node).eachStore((what, size, most) => {
-      if (size > most) tooMuch = `keeps ${size} ${what}, more than ${most}`;
+    cluster.membership(node).eachStore((what, size, max) => {
+      if (size > max) tooMuch = `keeps ${size} ${what}, more than ${max}`;
     });
     const { openLinks, openStreams } = machine;
     if (openLinks > MAX_LINKS) return `has ${openLinks} links, more than ${MAX_LINKS}`;

@@ -41,11 +41,11 @@ describe("the checker of aggregates", () => {
       handle.call(this, input, now, rng, effects);
     });
     // Not in every run does a lost answer leave a trace in the last epoch.
-    const told = ["1", "2", "3", "4"].flatMap((seed) => {
+    const reported = ["1", "2", "3", "4"].flatMap((seed) => {
       const [cluster, ...more] = SCENARIO;
       return scenario(cluster.replace(/seed=\d+/u, `seed=${seed}`), ...more);
     });
-    expect(told.join("; ")).toMatch(/in epoch \d+: (mean|count)/);
+    expect(reported.join("; ")).toMatch(/in epoch \d+: (mean|count)/);
     planted.mockRestore();
   });
 
@@ -64,8 +64,8 @@ describe("the checker of aggregates", () => {
       "b in epoch 4: mean 1.1, not 1, count 4, not 3",
       "c has no result",
     ]);
-    const told = { type: "aggregated", result: { ...right, variance: -1 } } as const;
-    expect(totals.event(told)).toMatch(/^reports mean 1/);
+    const reported = { type: "aggregated", result: { ...right, variance: -1 } } as const;
+    expect(totals.event(reported)).toMatch(/^reports mean 1/);
     expect([totals.event({ type: "join" }), totals.looks]).toEqual([undefined, 4]);
   });
 });

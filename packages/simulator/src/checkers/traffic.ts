@@ -145,15 +145,15 @@ class TokenBuckets {
     const ms = now - this.#at;
     this.#at = now;
     this.datagrams = Math.min(this.datagrams + ms * datagramsPerMs, maxDatagrams);
-    const most = streamsOfCommand + MAX_SAVED_MS * streamsPerMs;
-    this.streams = Math.min(this.streams + ms * streamsPerMs, most);
+    const max = streamsOfCommand + MAX_SAVED_MS * streamsPerMs;
+    this.streams = Math.min(this.streams + ms * streamsPerMs, max);
   }
 
   call(to: Address, now: number): void {
     const { callsPerMs } = this.#rates;
-    const most = 2 * LAST_CALLS;
-    const called = this.#calls.get(to) ?? { left: most, at: now };
-    called.left = Math.min(most, called.left + callsPerMs * (now - called.at)) - 1;
+    const max = 2 * LAST_CALLS;
+    const called = this.#calls.get(to) ?? { left: max, at: now };
+    called.left = Math.min(max, called.left + callsPerMs * (now - called.at)) - 1;
     called.at = now;
     this.#calls.set(to, called);
     this.calls = called.left;

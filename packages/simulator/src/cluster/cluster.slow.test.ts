@@ -25,7 +25,7 @@ function clusterOf(who: readonly string[], options: Partial<ClusterWorldOptions>
 }
 
 /** Events about a member since an event count: `b fail`. */
-function told(cluster: Cluster, about: string, since = 0): string[] {
+function reported(cluster: Cluster, about: string, since = 0): string[] {
   return cluster.world.events.slice(since).flatMap(({ node, event }) => {
     const { type, member } = event as MembershipEvent;
     return member?.name === about ? [`${node} ${type}`] : [];
@@ -93,9 +93,9 @@ test("a crash is noticed by every node within the formula's bound, for 20 seeds"
     const since = cluster.world.events.length;
     cluster.world.crash("e");
     cluster.world.run(suspectedWithin);
-    expect(told(cluster, "e", since)).toContainEqual(expect.stringMatching(/suspect/));
+    expect(reported(cluster, "e", since)).toContainEqual(expect.stringMatching(/suspect/));
     cluster.world.run(failedWithin - suspectedWithin);
-    const failedAt = told(cluster, "e", since).filter((line) => line.endsWith("fail"));
+    const failedAt = reported(cluster, "e", since).filter((line) => line.endsWith("fail"));
     expect(failedAt.toSorted()).toEqual(["a fail", "b fail", "c fail", "d fail"]);
     expect(cluster.agreed).toBe(true);
   }
@@ -106,11 +106,11 @@ test("a paused node is suspected, refutes when it goes on, and nobody declares i
   const { world } = cluster;
   const since = world.events.length;
   world.pause("c");
-  expect(world.runUntil(() => told(cluster, "c", since).length === 4, 10_000)).toBe(true);
+  expect(world.runUntil(() => reported(cluster, "c", since).length === 4, 10_000)).toBe(true);
   const was = cluster.membership("c").local.incarnation;
   world.resume("c");
   expect(cluster.runUntilAgreed(3000)).toBe(true);
-  expect(told(cluster, "c", since).toSorted()).toEqual([
+  expect(reported(cluster, "c", since).toSorted()).toEqual([
     "a alive",
     "a suspect",
     "b alive",
@@ -147,7 +147,7 @@ test("a graceful leave reads left everywhere, and nobody suspects, for 20 seeds"
     cluster.world.crash("d");
     cluster.world.run(20_000);
     const everybody = FIVE.map((name) => `${name} leave`);
-    expect(told(cluster, "d", since).toSorted()).toEqual(everybody);
+    expect(reported(cluster, "d", since).toSorted()).toEqual(everybody);
     expect(cluster.agreed).toBe(true);
   }
 });

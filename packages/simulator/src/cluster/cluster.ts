@@ -249,7 +249,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
 
   /** Whether the nodes have encryption keys or labels, which can differ between nodes. */
   get hasSecrets(): boolean {
-    return this.#secrets?.isOn === true;
+    return this.#secrets?.isEnabled === true;
   }
 
   /** Counters of all faults: of the network, of nodes, and of their keys and protocol versions. */

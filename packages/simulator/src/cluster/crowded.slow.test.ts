@@ -94,12 +94,13 @@ describe("while a thousand user messages wait at every node,", () => {
     const cluster = clusterOf(1);
     const { world } = cluster;
     crowd(cluster, "n1");
-    const heard = (): number => world.events.filter(({ event }) => event.type === "message").length;
+    const received = (): number =>
+      world.events.filter(({ event }) => event.type === "message").length;
     for (let second = 0; second < 5; second++) {
-      const before = heard();
+      const before = received();
       cluster.setTags("n2", new Map([["second", String(second)]]));
       world.run(1000);
-      expect(heard()).toBeGreaterThan(before);
+      expect(received()).toBeGreaterThan(before);
     }
   });
 

@@ -71,8 +71,8 @@ describe("of a member that has crashed", () => {
 
   test("all others tell who told them, and everybody when, in order", () => {
     for (const tale of tales) {
-      const told = [...reasons(tale, "accused"), ...reasons(tale, "declaredDead")];
-      for (const { by, from } of told) {
+      const reported = [...reasons(tale, "accused"), ...reasons(tale, "declaredDead")];
+      for (const { by, from } of reported) {
         expect(OTHERS).toContain(by);
         expect(OTHERS).toContain(from.name);
         expect(from.address).toBe(world.addressOf(from.name as string));

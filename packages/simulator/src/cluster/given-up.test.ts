@@ -40,16 +40,17 @@ test("more origins than can be remembered have their broadcasts heard once or no
     world.command(name, "messaging", command);
     world.run(2000);
   };
-  const heard = (): number => world.events.filter(({ event }) => event.type === "message").length;
+  const received = (): number =>
+    world.events.filter(({ event }) => event.type === "message").length;
   broadcast("b");
-  expect(heard()).toBe(5);
+  expect(received()).toBe(5);
   broadcast("c");
   // Only b does not know of the others yet, and learns from c.
-  expect(heard()).toBe(6);
+  expect(received()).toBe(6);
   world.run(600_000);
-  expect(heard()).toBe(6);
+  expect(received()).toBe(6);
   expect(world.stats("a").drops["tooManyOrigins"]).toBeGreaterThan(0);
   broadcast("c");
-  expect(heard()).toBe(11);
+  expect(received()).toBe(11);
   expect(world.stats("a").drops["originGivenUp"]).toBe(1);
 });

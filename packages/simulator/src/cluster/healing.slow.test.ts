@@ -124,10 +124,10 @@ describe("rates are bounded", () => {
     world.run(10 * MINUTE_MS);
     const sent = world.stats("n1").packetsSent - sentBefore;
     const cut = world.counts.cut - cutBefore;
-    const most = LAN.reconnectNodes * rounds(10 * MINUTE_MS);
-    expect(sent).toBeGreaterThan(most / 2);
-    expect(sent).toBeLessThanOrEqual(most);
-    expect(cut).toBeLessThanOrEqual(2 * most);
+    const max = LAN.reconnectNodes * rounds(10 * MINUTE_MS);
+    expect(sent).toBeGreaterThan(max / 2);
+    expect(sent).toBeLessThanOrEqual(max);
+    expect(cut).toBeLessThanOrEqual(2 * max);
   });
 
   test("in a whole cluster nobody is asked for, and who has left is not contacted", () => {
@@ -137,11 +137,11 @@ describe("rates are bounded", () => {
     world.run(5 * SECOND_MS);
     world.crash("n8");
     world.run(MINUTE_MS);
-    const heard = world.counts.datagrams;
+    const received = world.counts.datagrams;
     world.cut("n1", "n8");
     for (const name of names(7)) world.cut(name, "n8");
     world.run(HOUR_MS);
-    expect(world.counts.datagrams).toBeGreaterThan(heard);
+    expect(world.counts.datagrams).toBeGreaterThan(received);
     expect(world.counts.cut).toBe(0);
   });
 });
@@ -217,7 +217,7 @@ test("a reused address never makes two clusters one", () => {
 
 describe("a node that comes back", () => {
   const elsewhere = parseAddress("10.9.0.1:7946");
-  const told = (cluster: Cluster, since: number): string[] => {
+  const reported = (cluster: Cluster, since: number): string[] => {
     return cluster.world.events.slice(since).map(({ event }) => event.type);
   };
 
@@ -232,8 +232,8 @@ describe("a node that comes back", () => {
       cluster.join("n5", ["n1"]);
       expect(cluster.runUntilAgreed(5 * SECOND_MS)).toBe(true);
       expect(cluster.membership("n1").member("n5")?.address).toBe(elsewhere);
-      expect(told(cluster, since)).not.toContain("conflict");
-      expect(told(cluster, since)).not.toContain("fail");
+      expect(reported(cluster, since)).not.toContain("conflict");
+      expect(reported(cluster, since)).not.toContain("fail");
     }
   });
 

@@ -20,11 +20,11 @@ test.each(["bytes", "objects"] as const)(
 
     cluster.add("late", TAGS);
     world.links.setBandwidth(256_000, around("late"));
-    const told = world.events.length;
+    const reported = world.events.length;
     cluster.join("late", ["n7"]);
     world.run(60_000);
     expect(cluster.agreed).toBe(true);
-    const types = new Set(world.events.slice(told).map(({ event }) => event.type));
+    const types = new Set(world.events.slice(reported).map(({ event }) => event.type));
     expect(types).not.toContain("fail");
     expect(types).toContain("joined");
     expect(world.counts.queued).toBeGreaterThan(100);

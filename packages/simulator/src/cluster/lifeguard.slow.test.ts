@@ -148,7 +148,7 @@ describe("ten minutes of loss among 16", () => {
 
 test("a crash among 16 is noticed by all within the bounds, for 20 seeds", () => {
   const { probeIntervalMs, suspicionMult, suspicionMaxTimeoutMult } = MEMBERSHIP_PRESETS.lan;
-  const least = suspicionTimeout(suspicionMult, 16, probeIntervalMs);
+  const min = suspicionTimeout(suspicionMult, 16, probeIntervalMs);
   const times: number[] = [];
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = clusterOf(16, seed);
@@ -163,12 +163,12 @@ test("a crash among 16 is noticed by all within the bounds, for 20 seeds", () =>
     expect(accusations(world.events.slice(since), "n7")).toEqual([]);
   }
   // A probe in vain and the least suspicion at the earliest; at the latest the last prober's pass, unconfirmed.
-  expect(Math.min(...times)).toBeGreaterThanOrEqual(least);
-  const latest = (2 * 16 - 1) * probeIntervalMs + least * suspicionMaxTimeoutMult;
+  expect(Math.min(...times)).toBeGreaterThanOrEqual(min);
+  const latest = (2 * 16 - 1) * probeIntervalMs + min * suspicionMaxTimeoutMult;
   expect(Math.max(...times)).toBeLessThan(latest);
   // As many probe it as there are nodes: confirmations come within seconds, and half are done by this.
   const median = times.toSorted((a, b) => a - b)[10] as number;
-  expect(median).toBeLessThan(least + 3 * probeIntervalMs);
+  expect(median).toBeLessThan(min + 3 * probeIntervalMs);
 });
 
 describe("basic SWIM, without suspicion, infection and indirect probes,", () => {
@@ -183,8 +183,8 @@ describe("basic SWIM, without suspicion, infection and indirect probes,", () => 
     cluster.setTags("n4", new Map([["role", "db"]]));
     expect(cluster.runUntilAgreed(10_000)).toBe(true);
     expect(cluster.membership("n8").member("n4")?.tags.get("role")).toBe("db");
-    const told = world.events.filter(({ event }) => event.type === "leaveDone");
-    expect(told.map(({ event }) => (event as { complete?: boolean }).complete)).toEqual([true]);
+    const reported = world.events.filter(({ event }) => event.type === "leaveDone");
+    expect(reported.map(({ event }) => (event as { complete?: boolean }).complete)).toEqual([true]);
   });
 
   test("takes lost packets for deaths, which suspicion does not", () => {

@@ -36,8 +36,8 @@ describe("a payload on acks", () => {
     world.run(20_000);
     const probed = events<ProbedEvent>("a", "probed").slice(since);
     expect(probed.length).toBeGreaterThanOrEqual(19);
-    for (const { member, rttMs, payload: heard, at } of probed) {
-      expect([rttMs, heard]).toEqual([10, member.name === "b" ? payload : undefined]);
+    for (const { member, rttMs, payload: received, at } of probed) {
+      expect([rttMs, received]).toEqual([10, member.name === "b" ? payload : undefined]);
       expect(at).toBeLessThanOrEqual(world.now);
     }
     expect(new Set(probed.map(({ member }) => member.name))).toEqual(new Set(["b", "c"]));

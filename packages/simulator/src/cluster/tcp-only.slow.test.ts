@@ -11,7 +11,7 @@ import { topicTenants } from "../hosted/topic-tenants.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"];
 
-interface Told {
+interface Reported {
   readonly at: Instant;
   readonly node: string;
   readonly type: string;
@@ -20,7 +20,7 @@ interface Told {
 
 /** A cluster that carries topics, and what its nodes have told. `tcpOnly` are the nodes without UDP. */
 function clusterOf(names: readonly string[], tcpOnly: readonly string[], seed = 1) {
-  const told: Told[] = [];
+  const reported: Reported[] = [];
   const promises = new Promises();
   const options: ClusterWorldOptions = {
     seed,
@@ -32,13 +32,13 @@ function clusterOf(names: readonly string[], tcpOnly: readonly string[], seed = 
     onEvent: (event) => {
       promises.event(event);
       const { type, member } = event.event as NodeEvent & { readonly member?: { name: string } };
-      told.push({ at: event.at, node: event.node, type, about: member?.name });
+      reported.push({ at: event.at, node: event.node, type, about: member?.name });
     },
   };
   const cluster = new Cluster(options);
   cluster.form(names);
-  const tells = (type: string, since = 0): Told[] => {
-    return told.filter((line) => line.type === type && line.at >= since);
+  const tells = (type: string, since = 0): Reported[] => {
+    return reported.filter((line) => line.type === type && line.at >= since);
   };
   return { cluster, world: cluster.world, promises, tells };
 }

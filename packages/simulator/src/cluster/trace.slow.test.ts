@@ -51,13 +51,13 @@ describe("a trace", () => {
     expect(head).toMatchObject({ kind: "world", config: { seed: 3 } });
     const inputs = records.flatMap((record) => (record.record === "input" ? [record] : []));
     expect(inputs).toHaveLength(world.steps);
-    const told = inputs.flatMap(({ name, at, out }) => {
+    const reported = inputs.flatMap(({ name, at, out }) => {
       return out.flatMap((one) => {
         return one.type === "notify" ? [{ node: name, at, event: one.event }] : [];
       });
     });
-    expect(told).toEqual(world.events);
-    expect(told.some(({ event }) => (event as { type: string }).type === "fail")).toBe(true);
+    expect(reported).toEqual(world.events);
+    expect(reported.some(({ event }) => (event as { type: string }).type === "fail")).toBe(true);
   });
 
   test.each(NAMES)("lets node %s be run again, alone", (name) => {

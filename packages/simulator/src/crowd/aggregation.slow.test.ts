@@ -166,9 +166,9 @@ describe("averaging", () => {
     const lab = new Lab().all((i) => i).rounds(6);
     const results = lab.results(true);
     const spread = Math.sqrt(results.reduce((s, { mean }) => s + (mean - MEAN) ** 2, 0) / N);
-    const told = results.reduce((sum, { meanError }) => sum + meanError, 0) / N;
-    expect(told / spread).toBeGreaterThan(0.5);
-    expect(told / spread).toBeLessThan(6);
+    const reported = results.reduce((sum, { meanError }) => sum + meanError, 0) / N;
+    expect(reported / spread).toBeGreaterThan(0.5);
+    expect(reported / spread).toBeLessThan(6);
   });
 
   test("follows values from epoch to epoch", () => {

@@ -54,9 +54,9 @@ class Audience {
     if (event.type === "skipped") this.skipped.push(event as Skipped);
     if (event.type !== "delivered") return;
     const { origin, number } = event as Delivered;
-    const heard = this.heard.get(node) ?? [];
-    heard.push(`${origin} ${number}`);
-    this.heard.set(node, heard);
+    const received = this.heard.get(node) ?? [];
+    received.push(`${origin} ${number}`);
+    this.heard.set(node, received);
   }
 }
 
@@ -242,9 +242,9 @@ describe("order", () => {
       audience.crowd.run(50);
     }
     audience.crowd.run(30_000);
-    for (const heard of audience.heard.values()) {
+    for (const received of audience.heard.values()) {
       for (const origin of ["n0", "n1"]) {
-        const numbers = heard.filter((line) => line.startsWith(`${origin} `));
+        const numbers = received.filter((line) => line.startsWith(`${origin} `));
         expect(numbers).toEqual(Array.from({ length: 20 }, (_, i) => `${origin} ${i + 1}`));
       }
     }
@@ -258,16 +258,16 @@ describe("order", () => {
     const audience = new Audience(make, { loss: 0.3, size: 30 });
     for (let i = 0; i < 20; i++) audience.publish(0);
     audience.crowd.run(60_000);
-    let [told, given] = [0, 0];
-    for (const heard of audience.heard.values()) {
-      const numbers = heard.map((line) => Number(line.slice(3)));
+    let [reported, given] = [0, 0];
+    for (const received of audience.heard.values()) {
+      const numbers = received.map((line) => Number(line.slice(3)));
       expect(numbers).toEqual(numbers.toSorted((a, b) => a - b));
-      told += numbers.length;
+      reported += numbers.length;
     }
     for (const { from, to } of audience.skipped) given += to - from + 1;
     expect(given).toBeGreaterThan(50);
     // All but those that were lost at the very end, which nothing has shown.
-    expect(told + given).toBeGreaterThan(0.95 * 20 * 30);
+    expect(reported + given).toBeGreaterThan(0.95 * 20 * 30);
   });
 });
 

@@ -88,8 +88,8 @@ export class CrowdNetwork implements ArrivalTarget {
   /** @throws HearsayError `ERR_OPTION` */
   constructor(rng: Rng, options: CrowdNetworkOptions, around: NetworkSurroundings) {
     const { latencyMs = 1, loss = 0, brokenLinks = "atOnce", brokenAfterMs = 0 } = options;
-    const [least, most] = typeof latencyMs === "number" ? [latencyMs, latencyMs] : latencyMs;
-    if (!(least >= 0 && most >= least && most < Infinity)) {
+    const [min, max] = typeof latencyMs === "number" ? [latencyMs, latencyMs] : latencyMs;
+    if (!(min >= 0 && max >= min && max < Infinity)) {
       throw optionError("latencyMs", "milliseconds >= 0, or a range [min, max]", latencyMs);
     }
     if (!(loss >= 0 && loss <= 1)) throw optionError("loss", "a probability in 0..1", loss);
@@ -100,8 +100,8 @@ export class CrowdNetwork implements ArrivalTarget {
     this.peers = around.peers;
     this.#latencyRng = rng.fork();
     this.#lossRng = rng.fork();
-    this.#minMs = least;
-    this.#spanMs = most - least;
+    this.#minMs = min;
+    this.#spanMs = max - min;
     this.#loss = loss;
     this.#noticesAtOnce = brokenLinks === "atOnce";
     this.#brokenAfterMs = brokenAfterMs;

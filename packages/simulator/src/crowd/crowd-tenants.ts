@@ -122,12 +122,12 @@ export class CrowdTenants {
   earliest(node: number): Instant {
     const times = this.#times;
     const end = (node + 1) * (this.#width + 1);
-    let least: number = NEVER;
+    let min: number = NEVER;
     for (let i = end - this.#width; i < end; i++) {
       const at = times[i] as number;
-      if (at < least) least = at;
+      if (at < min) min = at;
     }
-    return least as Instant;
+    return min as Instant;
   }
 
   #grow(nodes: number): void {

@@ -26,7 +26,7 @@ interface GossipCommand extends Command {
   readonly text?: string;
 }
 
-interface Heard extends NodeEvent {
+interface Received extends NodeEvent {
   readonly type: "heard";
   readonly what: string;
 }
@@ -67,7 +67,7 @@ class Gossip implements Tenant<Word, GossipCommand> {
         effects.notify({
           type: "heard",
           what: `${input.message.text} (${input.carrier})`,
-        } as Heard);
+        } as Received);
         if (input.message.type === "word" && input.carrier === "datagram") {
           effects.send(input.peer, { type: "thanks", text: "thanks" });
           this.#learn(now);
@@ -79,7 +79,7 @@ class Gossip implements Tenant<Word, GossipCommand> {
         return effects.notify({
           type: "heard",
           what: `${input.type} ${input.peer}${reason}`,
-        } as Heard);
+        } as Received);
       }
       default:
         return;
@@ -109,7 +109,7 @@ function crowdOf(size: number, options: Partial<CrowdOptions> = {}): Crowd {
 function three(options: Partial<CrowdOptions> = {}): { crowd: Crowd; heard: string[] } {
   const heard: string[] = [];
   const onEvent = (node: PeerId, event: NodeEvent): void => {
-    heard.push(`${crowd.now} n${node}: ${(event as Heard).what}`);
+    heard.push(`${crowd.now} n${node}: ${(event as Received).what}`);
   };
   const crowd = crowdOf(3, { latencyMs: 5, onEvent, ...options });
   return { crowd, heard };

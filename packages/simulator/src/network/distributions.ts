@@ -66,9 +66,9 @@ export function distributionOf(latency: Latency): Distribution {
   return new LogNormal(medianMs, sigma);
 }
 
-function uniform(least: number, most: number, received: unknown): Distribution {
-  check(least >= 0 && most >= least && most < Infinity, received);
-  return new Uniform(least, most - least);
+function uniform(min: number, max: number, received: unknown): Distribution {
+  check(min >= 0 && max >= min && max < Infinity, received);
+  return new Uniform(min, max - min);
 }
 
 function check(holds: boolean, received: unknown): void {
@@ -79,8 +79,8 @@ class Uniform implements Distribution {
   readonly #min: number;
   readonly #span: number;
 
-  constructor(least: number, span: number) {
-    this.#min = least;
+  constructor(min: number, span: number) {
+    this.#min = min;
     this.#span = span;
   }
 
@@ -93,8 +93,8 @@ class Exponential implements Distribution {
   readonly #min: number;
   readonly #mean: number;
 
-  constructor(least: number, mean: number) {
-    this.#min = least;
+  constructor(min: number, mean: number) {
+    this.#min = min;
     this.#mean = mean;
   }
 

@@ -26,7 +26,7 @@ export class Reach {
   #places = new Map<number, number>();
   #count = 0;
   #shape: Shape = "partition";
-  readonly #cuts = new WayMap<true>();
+  readonly #partitions = new WayMap<true>();
   /**
    * Flaps are stored separately from cuts, so that a flapping link that comes up again does not
    * undo a cut.
@@ -35,7 +35,7 @@ export class Reach {
 
   /** Whether every host can reach every other host. */
   get isWhole(): boolean {
-    return this.#places.size === 0 && this.#cuts.size === 0 && this.#flaps.size === 0;
+    return this.#places.size === 0 && this.#partitions.size === 0 && this.#flaps.size === 0;
   }
 
   /** Sets the topology from groups of hosts, and replaces any earlier topology. */
@@ -46,7 +46,7 @@ export class Reach {
   }
 
   cut(ways: readonly Way[]): void {
-    for (const way of ways) this.#cuts.set(way, true);
+    for (const way of ways) this.#partitions.set(way, true);
   }
 
   /**
@@ -62,20 +62,20 @@ export class Reach {
 
   /** Restores these cut or flapping links. */
   mend(ways: readonly Way[]): void {
-    for (const way of ways) this.#cuts.deleteWithin(way);
+    for (const way of ways) this.#partitions.deleteWithin(way);
     this.#endFlaps(ways);
   }
 
   /** Removes the topology and restores all cut links. */
   repair(): void {
     this.#places.clear();
-    this.#cuts.clear();
+    this.#partitions.clear();
     this.#endFlaps([[ANY_HOST, ANY_HOST]]);
   }
 
   reaches(from: number, to: number): boolean {
     if (from === to) return true;
-    if (this.#cuts.get(from, to) === true) return false;
+    if (this.#partitions.get(from, to) === true) return false;
     for (const { isDown, ways } of this.#flaps) if (isDown && ways.get(from, to)) return false;
     const own = this.#places.get(from);
     const other = this.#places.get(to);

@@ -175,8 +175,8 @@ export class VirtualTcp implements SegmentReceiver {
     const windowBytes = this.#network.windowBytes(socket.host.index, socket.otherIndex);
     while (unsent.length > 0 && socket.capacity > 0 && socket.unreadBytes < windowBytes) {
       const next = unsent[0] as Uint8Array | StreamPart;
-      const most = Math.min(CHUNK_BYTES, burstBytes, socket.capacity);
-      if (!(next instanceof Uint8Array) && next.size <= most) {
+      const max = Math.min(CHUNK_BYTES, burstBytes, socket.capacity);
+      if (!(next instanceof Uint8Array) && next.size <= max) {
         unsent.shift();
         socket.capacity -= next.size;
         this.#send(socket, next);
@@ -184,7 +184,7 @@ export class VirtualTcp implements SegmentReceiver {
       }
       // A `StreamPart` that must be split is encoded and sent as bytes.
       const bytes = next instanceof Uint8Array ? next : next.encode();
-      const length = Math.min(bytes.length, most);
+      const length = Math.min(bytes.length, max);
       if (length < bytes.length) unsent[0] = bytes.subarray(length);
       else unsent.shift();
       if (length === 0) continue;

@@ -30,9 +30,9 @@ describe("programs", () => {
     await cluster.run(async () => {
       const nodes = await cluster.form(["a", "b", "c"], options);
       const [a, b, c] = nodes;
-      const heard: unknown[] = [];
+      const received: unknown[] = [];
       for (const node of nodes) {
-        node.topic("news").subscribe(({ value }) => heard.push(value));
+        node.topic("news").subscribe(({ value }) => received.push(value));
         node.aggregate("load", () => (node === a ? 9 : 0));
       }
       await cluster.sleep("5s");
@@ -40,7 +40,7 @@ describe("programs", () => {
       await b.state.set("role", "database");
       await Promise.all(nodes.map((node) => node.counter("visits").add(1)));
       expect((await a.ping("c")).rttMs).toBeGreaterThan(2);
-      await cluster.until(() => heard.length >= 2);
+      await cluster.until(() => received.length >= 2);
       await cluster.until(() => c.state.of("b")?.get("role") === "database");
       await cluster.until(() => c.counter("visits").value === 3);
       await cluster.until(() => Math.round(c.aggregates()[0]?.mean ?? 0) === 3);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { ScenarioRunner } from "./scenario-runner.ts";
 
 /** What the last command of a scenario says. */
-function told(scenario: string): string | undefined {
+function reported(scenario: string): string | undefined {
   const runner = new ScenarioRunner({ wire: "objects" });
   const lines = scenario.split("\n").map((line) => line.trim());
   const outputs = lines.map((text, i) => runner.run({ number: i + 1, text }));
@@ -28,7 +28,7 @@ test.each(["heartbeat", "gems"])(
       join n4 n5
       run 40s
       judgements`;
-    expect(told(scenario)).toBe("8 nodes judge as it is");
+    expect(reported(scenario)).toBe("8 nodes judge as it is");
   },
 );
 
@@ -36,10 +36,12 @@ test("who has just died is found out by the time that the question waits for an 
   const scenario = `cluster a b c detector=heartbeat
     kill c
     judgements`;
-  expect(told(scenario)).toBe("2 nodes judge as it is");
+  expect(reported(scenario)).toBe("2 nodes judge as it is");
 });
 
 test("nodes without one are not asked", () => {
-  expect(() => told("cluster a b\njudgements")).toThrow(/detector=gems/);
-  expect(() => told("cluster a b detector=oracle")).toThrow(/detector=heartbeat or phi or gems/);
+  expect(() => reported("cluster a b\njudgements")).toThrow(/detector=gems/);
+  expect(() => reported("cluster a b detector=oracle")).toThrow(
+    /detector=heartbeat or phi or gems/,
+  );
 });

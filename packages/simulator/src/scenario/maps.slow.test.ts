@@ -4,7 +4,7 @@ import { Directory } from "../../../hearsay/src/cluster/directory/index.ts";
 import { ScenarioRunner } from "./scenario-runner.ts";
 
 /** What the last command of a scenario says. */
-function told(scenario: string): string | undefined {
+function reported(scenario: string): string | undefined {
   const runner = new ScenarioRunner({ wire: "objects" });
   const lines = scenario.split("\n").map((line) => line.trim());
   const outputs = lines.map((text, i) => runner.run({ number: i + 1, text }));
@@ -27,7 +27,7 @@ describe("a map that keeps what is set at once", () => {
       run until agreed max 60s
       run 20s
       maps`;
-    expect(told(scenario)).toBe("4 maps of 2 keys, all the same");
+    expect(reported(scenario)).toBe("4 maps of 2 keys, all the same");
   });
 
   test("keeps a deletion although somebody comes back who had kept the value", () => {
@@ -42,7 +42,7 @@ describe("a map that keeps what is set at once", () => {
       run until agreed max 60s
       run 30s
       maps`;
-    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 });
 
@@ -62,7 +62,7 @@ describe("a shared set", () => {
       run until agreed max 60s
       run 30s
       maps`;
-    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 });
 
@@ -85,13 +85,13 @@ describe("a shared counter", () => {
       set c x=1
       run 30s
       maps`;
-    expect(told(scenario)).toBe("3 counters at 115, all the same");
+    expect(reported(scenario)).toBe("3 counters at 115, all the same");
   });
 
   test("has nothing to delete, and counts by whole numbers", () => {
     const cluster = "cluster a b maps=counter preset=local";
-    expect(() => told(`${cluster}\ndelete a x`)).toThrow(/a counter has no keys to delete/);
-    expect(() => told(`${cluster}\nset a x=many`)).toThrow(/whole numbers, got many/);
+    expect(() => reported(`${cluster}\ndelete a x`)).toThrow(/a counter has no keys to delete/);
+    expect(() => reported(`${cluster}\nset a x=many`)).toThrow(/whole numbers, got many/);
   });
 });
 
@@ -99,7 +99,7 @@ describe("a shared map", () => {
   test("is listed in the directory of every node when the scenario begins", () => {
     const handled = vi.spyOn(Directory.prototype, "handle");
     onTestFinished(() => handled.mockRestore());
-    told("cluster a b c maps=on");
+    reported("cluster a b c maps=on");
     const directories = [...new Set(handled.mock.contexts as Directory[])];
     expect(directories.map((one) => one.membersWith("store", "map").length)).toEqual([2, 2, 2]);
   });
@@ -120,7 +120,7 @@ describe("a shared map", () => {
       set d z=4
       run 5s
       maps`;
-    expect(told(scenario)).toBe("4 maps of 2 keys, all the same");
+    expect(reported(scenario)).toBe("4 maps of 2 keys, all the same");
   });
 
   test("has what one half has set and the other deleted while they could not see each other", () => {
@@ -137,7 +137,7 @@ describe("a shared map", () => {
       run until agreed max 60s
       run 20s
       maps`;
-    expect(told(scenario)).toBe("4 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("4 maps of 1 keys, all the same");
   });
 
   test("outlives the death of whoever has written, as soon as one other has it", () => {
@@ -147,7 +147,7 @@ describe("a shared map", () => {
       kill a
       run 30s
       maps`;
-    expect(told(scenario)).toBe("2 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("2 maps of 1 keys, all the same");
   });
 
   test("outlives all of them by what they have kept, and torn files by each other's", () => {
@@ -161,7 +161,7 @@ describe("a shared map", () => {
       join b c a
       run 30s
       maps`;
-    expect(told(scenario)).toBe("3 maps of 2 keys, all the same");
+    expect(reported(scenario)).toBe("3 maps of 2 keys, all the same");
   });
 
   test("does not bring back what was deleted while a node was away with an old memory", () => {
@@ -177,7 +177,7 @@ describe("a shared map", () => {
       restart c with old-memory
       run 30s
       maps`;
-    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 
   test("is written and read back with its node in the middle of everything", () => {
@@ -193,7 +193,7 @@ describe("a shared map", () => {
       renew
       run 20s
       maps`;
-    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 
   test("takes the time of the others where a clock jumps a day ahead", () => {
@@ -205,6 +205,6 @@ describe("a shared map", () => {
       set b x=2
       run 5s
       maps`;
-    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
+    expect(reported(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 });

@@ -324,11 +324,11 @@ export class Scenario {
   }
 
   /** Advances virtual time until all nodes see the same members. */
-  runUntilAgreed(most: Time, among?: Names): this {
+  runUntilAgreed(max: Time, among?: Names): this {
     return this.#append(
       "run until agreed",
       among && `among ${namesText(among)}`,
-      `max ${timeText(most)}`,
+      `max ${timeText(max)}`,
     );
   }
 

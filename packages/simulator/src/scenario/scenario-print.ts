@@ -191,8 +191,8 @@ function placeText(place: Place): string {
 export function latencyTokens(latency: Latency): string[] {
   if (typeof latency === "number") return [`${latency}ms`];
   if (!("type" in latency)) {
-    const [least, most] = latency;
-    return [least === most ? `${most}ms` : `${least}..${most}ms`];
+    const [min, max] = latency;
+    return [min === max ? `${max}ms` : `${min}..${max}ms`];
   }
   if (latency.type === "exponential") {
     const { leastMs = 0, meanMs } = latency;

@@ -151,7 +151,7 @@ export class ScenarioRunner {
     const cluster = new Cluster({
       ...options,
       ...(options.envelopes === undefined && { secrets }),
-      wire: secrets.isOn || wire === "sealed" ? "bytes" : wire,
+      wire: secrets.isEnabled || wire === "sealed" ? "bytes" : wire,
       seed,
       network: { latencyMs, loss },
       membership,

@@ -148,12 +148,12 @@ export class Tokens {
     return share;
   }
 
-  /** Parses a percentage, and returns it as a fraction between `-most` and `most`. */
-  signedShare(text: string, most: number): number {
+  /** Parses a percentage, and returns it as a fraction between `-max` and `max`. */
+  signedShare(text: string, max: number): number {
     const [, sign, rest] = /^([+-]?)(.*)$/.exec(text) ?? [];
     const share = percent(rest ?? "");
-    if (!(share <= most)) {
-      const limit = `${100 * most}%`;
+    if (!(share <= max)) {
+      const limit = `${100 * max}%`;
       throw this.error(`expected a percentage in -${limit}..${limit}, got ${text}`);
     }
     return sign === "-" ? -share : share;
@@ -216,10 +216,10 @@ export class Tokens {
   }
 
   #range(text: string): readonly [least: number, most: number] {
-    const [, least, most] = /^(?:(\d+(?:\.\d+)?)\.\.)?(\d+(?:\.\d+)?)ms$/.exec(text) ?? [];
-    if (most === undefined)
+    const [, min, max] = /^(?:(\d+(?:\.\d+)?)\.\.)?(\d+(?:\.\d+)?)ms$/.exec(text) ?? [];
+    if (max === undefined)
       throw this.error(`expected a latency such as 5ms or 1..10ms, got ${text}`);
-    const range = [Number(least ?? most), Number(most)] as const;
+    const range = [Number(min ?? max), Number(max)] as const;
     this.expect(range[0] <= range[1], "a range with the shorter time first");
     return range;
   }

@@ -44,7 +44,7 @@ export class Secrets {
   }
 
   /** Whether nodes can have keys or labels. */
-  get isOn(): boolean {
+  get isEnabled(): boolean {
     return this.#first.keys.size > 0 || this.#first.label !== "";
   }
 
@@ -66,7 +66,7 @@ export class Secrets {
     const secrets = new NodeSecrets(
       this.#nodes.size,
       this.#first,
-      this.isOn,
+      this.isEnabled,
       report,
       (key, nonce) => this.onEncrypted?.(node, key, nonce),
     );
@@ -127,7 +127,7 @@ export class Secrets {
   }
 
   #demand(): void {
-    if (this.isOn) return;
+    if (this.isEnabled) return;
     const expected = "a cluster with a key or a label, such as cluster a b key=k1";
     throw optionError("key", expected, "a cluster with neither");
   }

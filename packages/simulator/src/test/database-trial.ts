@@ -29,7 +29,7 @@ export function databaseTrial({ restores = false, plant }: DatabaseTrialOptions 
   let cluster: VirtualCluster;
   let database: VirtualDatabase;
   let backup: DatabaseBackup | undefined;
-  let isOver = false;
+  let isFinished = false;
   let count = 0;
   const calls: Call[] = [];
   const ticks: string[] = [];
@@ -40,7 +40,7 @@ export function databaseTrial({ restores = false, plant }: DatabaseTrialOptions 
 
   const changeFault = (names: readonly string[]): void => {
     database.mend();
-    if (isOver) return;
+    if (isFinished) return;
     const faults = [
       () => (database.isDown = true),
       () => (database.isPaused = true),
@@ -121,7 +121,7 @@ export function databaseTrial({ restores = false, plant }: DatabaseTrialOptions 
     for (;;) {
       // All nodes wake at the same moments, so that their calls contend.
       await platform.sleep(500 - (cluster.now() % 500) + 4 * platform.random());
-      if (isOver) return;
+      if (isFinished) return;
       if (platform.random() < 0.5) act(node).catch(() => {});
     }
   };
@@ -153,7 +153,7 @@ export function databaseTrial({ restores = false, plant }: DatabaseTrialOptions 
     options: () => ({ database, maps: { forgetAfterMs: FORGET_MS } }),
     program,
     check: async () => {
-      isOver = true;
+      isFinished = true;
       database.mend();
       await cluster.sleep(QUIET);
       await checkReplicas();

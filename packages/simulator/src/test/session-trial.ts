@@ -36,7 +36,7 @@ export interface Tally {
 
 class SessionHistory {
   count = 0;
-  isOver = false;
+  isFinished = false;
   open = 0;
   readonly broken: string[] = [];
   /** Values that must still arrive, with the process that has sent them. */
@@ -116,7 +116,7 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
     },
     check: async (cluster) => {
       await cluster.sleep(mood === "mild" ? "18s" : "1s");
-      history.isOver = true;
+      history.isFinished = true;
       await settle(cluster, history);
     },
   };
@@ -217,7 +217,7 @@ async function talk(talker: Talker): Promise<void> {
     }
     history.open--;
   };
-  for (let step = 0; !history.isOver; step++) {
+  for (let step = 0; !history.isFinished; step++) {
     if (isEnded) return;
     await platform.sleep(step < 60 ? 200 * platform.random() : 1000 * platform.random());
     const members = channel.members();

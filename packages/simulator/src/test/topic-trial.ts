@@ -35,7 +35,7 @@ interface Subscription {
 const TOPICS = ["all", "some", "few"];
 
 class TopicHistory {
-  isOver = false;
+  isFinished = false;
   readonly messages: Message[] = [];
   readonly subscriptions: Subscription[] = [];
   readonly broken: string[] = [];
@@ -80,7 +80,7 @@ export function topicTrial(seed: number, tally: TopicTally): Trial {
     always: () => history.throwIfBroken(),
     check: async (cluster: VirtualCluster) => {
       await cluster.sleep("2s");
-      history.isOver = true;
+      history.isFinished = true;
       const fault = (): string | undefined => history.fault(new Set(cluster.nodes), hasWholeLog);
       // A segment that was sent under heavy loss can take 200 s: see `campaign/plan.ts`.
       for (let i = 0; i < 120; i++) {
@@ -142,9 +142,9 @@ async function act(
   node.on("trouble", ignore);
   subscribe("all");
   if (platform.random() < 0.6) subscribe("some");
-  for (let step = 0; !history.isOver; step++) {
+  for (let step = 0; !history.isFinished; step++) {
     await platform.sleep((step < 20 ? 300 : 3000) * platform.random());
-    if (history.isOver) return;
+    if (history.isFinished) return;
     const topic = TOPICS[Math.floor(platform.random() * TOPICS.length)] as string;
     if (topic !== "all" && platform.random() < 0.2) toggle(topic);
     for (let count = 1 + 3 * platform.random(); count >= 1; count--) {

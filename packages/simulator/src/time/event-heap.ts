@@ -59,16 +59,16 @@ export class EventHeap {
     for (;;) {
       const first = 4 * at + 1;
       if (first >= this.size) break;
-      let least = first;
+      let min = first;
       const end = Math.min(first + 4, this.size);
       for (let child = first + 1; child < end; child++) {
-        if (this.#before(child, this.#times[least] as number, this.#orders[least] as number)) {
-          least = child;
+        if (this.#before(child, this.#times[min] as number, this.#orders[min] as number)) {
+          min = child;
         }
       }
-      if (!this.#before(least, time, order)) break;
-      this.#move(least, at);
-      at = least;
+      if (!this.#before(min, time, order)) break;
+      this.#move(min, at);
+      at = min;
     }
     this.#put(at, time, order, slot);
   }

@@ -6,7 +6,7 @@ import type { Passage } from "./passage.ts";
 
 afterEach(() => hearPassage(undefined));
 
-function heard(act: () => void): Passage[] {
+function received(act: () => void): Passage[] {
   const passages: Passage[] = [];
   hearPassage((passage) => void passages.push(passage));
   act();
@@ -19,7 +19,7 @@ const sum = (values: readonly number[]): number => values.reduce((all, value) =>
 test("a world tells the time that has passed, and what is ahead", () => {
   const cluster = new Cluster({ seed: 1, membership: { preset: "local" } });
   cluster.form(["a", "b", "c", "d", "e", "f", "g", "h"]);
-  const passages = heard(() => cluster.world.run(600_000));
+  const passages = received(() => cluster.world.run(600_000));
   expect(passages.length).toBeGreaterThan(3);
   let passed = 0;
   for (const { ms, rounds, aheadMs } of passages) {
@@ -31,7 +31,7 @@ test("a world tells the time that has passed, and what is ahead", () => {
 
 test("a crowd tells its rounds, and parts of long ones", () => {
   const crowd = new Crowd({ seed: 1, size: 5000, tenants: () => [] });
-  const passages = heard(() => {
+  const passages = received(() => {
     for (let i = 0; i < 7; i++) crowd.round(100);
   });
   expect(sum(passages.map(({ rounds }) => rounds))).toBeCloseTo(7, 9);

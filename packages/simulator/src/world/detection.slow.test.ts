@@ -109,9 +109,9 @@ describe.each(DETECTORS)("%s", (detector) => {
     expect(new Set(take("failed").map(({ event }) => event.name))).toEqual(new Set(["n3"]));
     world.resume("n3");
     world.run(30_000);
-    const told = take("alive");
-    expect(told.filter(({ node }) => node === "n3")).toEqual([]);
-    expect(told.filter(({ event }) => event.name === "n3")).toHaveLength(N - 1);
+    const reported = take("alive");
+    expect(reported.filter(({ node }) => node === "n3")).toEqual([]);
+    expect(reported.filter(({ event }) => event.name === "n3")).toHaveLength(N - 1);
   });
 
   test("a fifth of all packets may be lost, and nobody is called dead for it", () => {

@@ -12,14 +12,14 @@ const notes = (lines: readonly string[]): number[] => {
 /**
  * A world in which a sends b `count` notes at once, and those that b has received after a second.
  */
-function told(count: number, options: Partial<WorldOptions> = {}): [number[], NetworkCounts] {
+function reported(count: number, options: Partial<WorldOptions> = {}): [number[], NetworkCounts] {
   const toys = new ToyWorld("a b", options);
   for (let n = 0; n < count; n++) toys.tell("a", "b", n);
   return [notes(toys.after(1000)), toys.world.counts];
 }
 
 /** The pairs of which one receives messages of the other: `ab ba …`. */
-function heard(toys: ToyWorld): string {
+function received(toys: ToyWorld): string {
   const { names } = toys.world;
   const pairs = names.flatMap((from) => {
     return names.filter((to) => to !== from).map((to) => ({ from, to }));
@@ -35,40 +35,40 @@ describe("shapes", () => {
   test("a bridge reaches both sides, which do not reach each other", () => {
     const toys = new ToyWorld("a b c d e");
     toys.world.links.bridge([["a", "b"], ["c"], ["d", "e"]]);
-    expect(heard(toys)).toBe("ab ac ba bc ca cb cd ce dc de ec ed");
+    expect(received(toys)).toBe("ab ac ba bc ca cb cd ce dc de ec ed");
   });
 
   test("in a ring each reaches the two next to it", () => {
     const toys = new ToyWorld("a b c d e");
     toys.world.links.ring(["a", "b", "c", "d", "e"]);
-    expect(heard(toys)).toBe("ab ae ba bc cb cd dc de ea ed");
+    expect(received(toys)).toBe("ab ae ba bc cb cd dc de ea ed");
   });
 
   test("an isolated node reaches nobody, not those who come later either, and others stay isolated when it is back", () => {
     const toys = new ToyWorld("a b c d");
     toys.world.links.isolate(["a"]);
     toys.world.links.isolate(["b"]);
-    expect(heard(toys)).toBe("cd dc");
+    expect(received(toys)).toBe("cd dc");
     toys.world.links.repair(around("a"));
-    expect(heard(toys)).toBe("ac ad ca cd da dc");
+    expect(received(toys)).toBe("ac ad ca cd da dc");
     toys.world.repair();
-    expect(heard(toys).split(" ")).toHaveLength(12);
+    expect(received(toys).split(" ")).toHaveLength(12);
   });
 
   test("ways are cut one way or both, between groups", () => {
     const toys = new ToyWorld("a b c d");
     toys.world.links.cut(way(["a", "b"], ["c"]));
     toys.world.links.cut(between(["a"], ["d"]));
-    expect(heard(toys)).toBe("ab ba bd ca cb cd db dc");
+    expect(received(toys)).toBe("ab ba bd ca cb cd db dc");
     toys.world.links.repair(way(["a"], ["c", "d"]));
-    expect(heard(toys)).toBe("ab ac ad ba bd ca cb cd db dc");
+    expect(received(toys)).toBe("ab ac ad ba bd ca cb cd db dc");
   });
 });
 
 describe("copies", () => {
   test("duplicates arrive at their share, each at a time of its own, and are counted", () => {
     const network = { latencyMs: [1, 50], duplicate: 0.2 } as const;
-    const [numbers, counts] = told(1000, { network });
+    const [numbers, counts] = reported(1000, { network });
     expect(numbers.length).toBe(1000 + counts.duplicated);
     expect(counts.duplicated).toBeGreaterThan(160);
     expect(counts.duplicated).toBeLessThan(240);
@@ -102,7 +102,7 @@ describe("copies", () => {
 });
 
 test("what is corrupted is damaged, and is dropped where a checksum tells", () => {
-  const [numbers, { corrupted }] = told(1000, { network: { corrupt: 0.1 } });
+  const [numbers, { corrupted }] = reported(1000, { network: { corrupt: 0.1 } });
   expect(corrupted).toBeGreaterThan(70);
   expect(corrupted).toBeLessThan(130);
   const intact = new Set(numbers.filter((n) => n < 1000));
@@ -171,7 +171,7 @@ describe("loss of one way", () => {
   test("leaves the others as they are", () => {
     const toys = new ToyWorld("a b c");
     toys.world.links.setLoss(1, way(["a"], ["b"]));
-    expect(heard(toys)).toBe("ac ba bc ca cb");
+    expect(received(toys)).toBe("ac ba bc ca cb");
     expect(toys.world.counts.lost).toBe(1);
   });
 });
@@ -292,10 +292,10 @@ describe("a firewall", () => {
     const toys = new ToyWorld("a b c");
     const { links } = toys.world;
     links.block("udp", around("c"));
-    expect(heard(toys)).toBe("ab ba");
+    expect(received(toys)).toBe("ab ba");
     links.unblock("udp", around("c"));
     links.block("udp", way(["a"], ["b"]));
-    expect(heard(toys)).toBe("ac ba bc ca cb");
+    expect(received(toys)).toBe("ac ba bc ca cb");
     links.block("tcp", way(["b"], ["a"]));
     expect(passes(toys, 1)).toBe("");
   });
@@ -326,7 +326,7 @@ test("behind a NAT a node is seen at another address, which reaches it", () => {
 
 test("switching one fault shifts the decisions of no other", () => {
   const lossOf = (network: WorldOptions["network"]): Set<number> => {
-    const [numbers] = told(500, { network: { loss: 0.3, ...network } });
+    const [numbers] = reported(500, { network: { loss: 0.3, ...network } });
     return new Set(numbers);
   };
   const lost = lossOf({});
@@ -335,7 +335,7 @@ test("switching one fault shifts the decisions of no other", () => {
   expect(lossOf({ jitterMs: 30 })).toEqual(lost);
   expect(lossOf({ latencyMs: { type: "lognormal", medianMs: 20 } })).toEqual(lost);
   const copies = (network: WorldOptions["network"]): number => {
-    return told(500, { network: { duplicate: 0.5, ...network } })[1].duplicated;
+    return reported(500, { network: { duplicate: 0.5, ...network } })[1].duplicated;
   };
   expect(copies({ replay: 0.5, jitterMs: 10 })).toBe(copies({}));
 });

@@ -35,8 +35,8 @@ test("what is written before the stream is open arrives when it is", () => {
   const toys = new ToyWorld("a b");
   toys.dial("a", "b");
   toys.write("a", "early");
-  const heard = toys.after(100).filter((line) => line.includes(" b "));
-  expect(heard).toEqual(["30 b -1 accepted from 10.0.0.1:32768", "30 b -1 chunk early"]);
+  const received = toys.after(100).filter((line) => line.includes(" b "));
+  expect(received).toEqual(["30 b -1 accepted from 10.0.0.1:32768", "30 b -1 chunk early"]);
 });
 
 test("each side ends on its own, and then there is silence", () => {
@@ -59,9 +59,9 @@ test("what was written before finish arrives before the end", () => {
   const toys = connected();
   toys.write("a", "x".repeat(600_000));
   toys.finish("a");
-  const heard = toys.after(1000);
-  expect(heard.at(-1)).toContain("-1 ended");
-  const bytes = heard
+  const received = toys.after(1000);
+  expect(received.at(-1)).toContain("-1 ended");
+  const bytes = received
     .filter((line) => line.includes("chunk"))
     .map((line) => Number(line.split(" ")[4]));
   expect(bytes.reduce((sum, n) => sum + n)).toBe(600_000);

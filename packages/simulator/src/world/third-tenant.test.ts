@@ -39,7 +39,7 @@ function toys(options: WorldOptions): World {
   return world;
 }
 
-function heard(world: World, node: string): Set<string> {
+function received(world: World, node: string): Set<string> {
   const events = world.events.filter((row) => row.node === node && row.event.type === "toy");
   return new Set(events.map(({ event }) => (event as ToyEvent).what));
 }
@@ -48,12 +48,12 @@ test.each(["bytes", "objects"] as const)("a third tenant runs in a virtual world
   const world = toys({ seed: 11, wire, network: { latencyMs: [1, 20], loss: 0.05 } });
   world.run(10_000);
   for (const name of NAMES) {
-    expect([...heard(world, name)]).toEqual(
+    expect([...received(world, name)]).toEqual(
       expect.arrayContaining(["answer", "greeting", "linkUp", "wave", "waveBack"]),
     );
   }
   // All nodes whisper, but only to the one that they are linked to, so some receive nothing.
-  expect(NAMES.filter((name) => heard(world, name).has("whisper")).length).toBeGreaterThan(0);
+  expect(NAMES.filter((name) => received(world, name).has("whisper")).length).toBeGreaterThan(0);
 });
 
 test("links of a node that crashed go down at its peers, and come up again when it is back", () => {

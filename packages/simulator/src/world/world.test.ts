@@ -183,10 +183,10 @@ test("a timer that rings early is no step", () => {
 test("runUntil stops at the event that makes its predicate true", () => {
   const toys = new ToyWorld("a b");
   toys.tell("a", "b", 1);
-  const heard = (): boolean => toys.world.stats("b").packetsReceived > 0;
-  expect(toys.world.runUntil(heard, 5)).toBe(false);
+  const received = (): boolean => toys.world.stats("b").packetsReceived > 0;
+  expect(toys.world.runUntil(received, 5)).toBe(false);
   expect(toys.world.now).toBe(5);
-  expect(toys.world.runUntil(heard, 1000)).toBe(true);
+  expect(toys.world.runUntil(received, 1000)).toBe(true);
   expect(toys.world.now).toBe(10);
 });
 

@@ -17,7 +17,7 @@ export const PROGRAM: string = fileURLToPath(
 export const PROCESS_TEST_MS = 300_000;
 
 /** An update that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export class Command {
   readonly child: ChildProcess;
@@ -43,7 +43,7 @@ export class Command {
   }
 
   /** Waits until stdout shows the pattern; a process that has ended will show nothing more. */
-  async shows(pattern: RegExp, boundMs: number = PATIENCE_MS): Promise<void> {
+  async shows(pattern: RegExp, boundMs: number = TIMEOUT_MS): Promise<void> {
     await until(() => {
       if (!pattern.test(this.stdout) && !this.#hasEnded) throw this.#missing(pattern);
     }, boundMs);
@@ -58,7 +58,7 @@ export class Command {
 /** Tries again until it no longer throws. */
 export async function until(
   check: () => void | Promise<void>,
-  boundMs: number = PATIENCE_MS,
+  boundMs: number = TIMEOUT_MS,
 ): Promise<void> {
   const began = Date.now();
   for (;;) {
@@ -99,7 +99,7 @@ export function isRunning(pid: number): boolean {
 }
 
 /** The process ids that the demo has told. */
-export function toldPids(text: string): number[] {
+export function printedPids(text: string): number[] {
   return [...text.matchAll(/\(pid (\d+)\)/gu)].map((match) => Number(match[1]));
 }
 

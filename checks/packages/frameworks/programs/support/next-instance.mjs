@@ -12,7 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { APPLICATION } from "./next-application.mjs";
 
 /** Only a failing program reaches this timeout. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export class Instance {
   /** The first departure of another instance that this instance has seen: "leave" or "fail". */
@@ -111,7 +111,7 @@ export class Instance {
 
 /** Waits until a condition is true. `what` describes the condition in the timeout error. */
 export async function until(what, holds) {
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   while (!(await holds())) {
     assert.ok(performance.now() < end, `waited in vain: ${what}`);
     await sleep(200);

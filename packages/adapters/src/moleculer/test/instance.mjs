@@ -8,16 +8,16 @@ const seeds = ports.split(",").map((other) => `127.0.0.1:${other}`);
 const transporter = createTransporter({ bind: `127.0.0.1:${port}`, seeds });
 const registry = { preferLocal: false };
 const broker = new ServiceBroker({ nodeID: name, transporter, registry, logger: false });
-const heard = [];
+const received = [];
 broker.createService({
   name: "greeter",
   actions: { hello: () => name, never: () => new Promise(() => {}) },
-  events: { news: (ctx) => void heard.push(ctx.params) },
+  events: { news: (ctx) => void received.push(ctx.params) },
 });
 await broker.start();
 answerWith(async (question) => {
   if (question === "tell") return broker.broadcast("news", name);
-  if (question === "heard") return heard.toSorted();
+  if (question === "heard") return received.toSorted();
   if (question === "brokers") {
     const services = broker.registry.getServiceList({ onlyAvailable: true });
     return services.flatMap((one) => (one.name === "greeter" ? [one.nodeID] : [])).toSorted();

@@ -10,11 +10,11 @@ function setUp(options: EventRingOptions = {}) {
   const ring = new EventRing(options);
   const queue: HearsayEvent[] = [];
   let wake = (): void => {};
-  let isOver = false;
+  let isFinished = false;
   async function* events() {
     for (;;) {
       for (let event = queue.shift(); event !== undefined; event = queue.shift()) yield event;
-      if (isOver) return;
+      if (isFinished) return;
       await new Promise<void>((resolve) => (wake = resolve));
     }
   }
@@ -33,7 +33,7 @@ function setUp(options: EventRingOptions = {}) {
       await settled();
     },
     async end() {
-      isOver = true;
+      isFinished = true;
       wake();
       await settled();
     },

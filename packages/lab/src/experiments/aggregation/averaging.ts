@@ -145,7 +145,7 @@ class AveragingLab {
     const off = counts.map((count) => Math.abs(count / n - 1));
     return {
       count: [counts.reduce((sum, count) => sum + count, 0) / n],
-      countOff: [off.reduce((most, one) => Math.max(most, one), 0)],
+      countOff: [off.reduce((max, one) => Math.max(max, one), 0)],
     };
   }
 

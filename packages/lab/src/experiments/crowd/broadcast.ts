@@ -292,11 +292,11 @@ function randomGraphCurve(
 ): readonly number[] {
   if (overlay !== "hyparview" && overlay !== "regular") return x.map(() => NaN);
   const degree = overlay === "regular" ? fixed : activeSize;
-  const most = x.at(-1) ?? 0;
+  const max = x.at(-1) ?? 0;
   const notYet = 1 - 1 / n;
   const curve = [1 / n];
   let edge = notYet;
-  for (let hop = 1; hop <= most; hop++) {
+  for (let hop = 1; hop <= max; hop++) {
     curve.push(1 - notYet * edge ** degree);
     edge = notYet * edge ** (degree - 1);
   }

@@ -108,12 +108,12 @@ export class Places {
    */
   load(cycles: number): { readonly linkLoad: number[]; readonly busiestLink: number[] } {
     const links = this.#graph.reduce((sum, neighbours) => sum + neighbours.length, 0) / 2;
-    let [sum, most] = [0, 0];
+    let [sum, max] = [0, 0];
     for (const count of this.#carried.values()) {
       sum += count;
-      most = Math.max(most, count);
+      max = Math.max(max, count);
     }
-    return { linkLoad: [sum / links / cycles], busiestLink: [most / cycles] };
+    return { linkLoad: [sum / links / cycles], busiestLink: [max / cycles] };
   }
 }
 

@@ -199,10 +199,10 @@ function takeTurns(
     if (turn === undefined || (turn.at >= end && !turn.isDown)) break;
     world.run(Math.max(0, turn.at - world.now));
     turn.isDown = !turn.isDown;
-    const [least, most] = turn.isDown ? downMs : upMs;
+    const [min, max] = turn.isDown ? downMs : upMs;
     for (const name of turn.names) setDown(lab, kind, name, turn.isDown, down);
     if (kind === "cut") cutOff(lab, down);
-    turn.at = world.now + least + rng.unit() * (most - least);
+    turn.at = world.now + min + rng.unit() * (max - min);
     if (world.now >= end && turns.every(({ isDown }) => !isDown)) break;
   }
   world.run(Math.max(0, end - world.now));

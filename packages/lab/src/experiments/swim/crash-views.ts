@@ -40,10 +40,10 @@ export class CrashViews {
     if (verdict === "fail" && !this.#failed.has(observer)) this.#failed.set(observer, afterMs);
   }
 
-  /** Returns one entry per step, up to the last change or up to `mostMs`, whichever comes first. */
-  until(mostMs: number): CrashMoment[] {
+  /** Returns one entry per step, up to the last change or up to `maxMs`, whichever comes first. */
+  until(maxMs: number): CrashMoment[] {
     const last = Math.max(0, ...this.#suspected.values(), ...this.#failed.values());
-    const steps = Math.ceil(Math.min(last, mostMs) / this.#stepMs);
+    const steps = Math.ceil(Math.min(last, maxMs) / this.#stepMs);
     const share = (times: ReadonlyMap<string, number>, afterMs: number): number =>
       Array.from(times.values()).filter((at) => at <= afterMs).length / this.#observers;
     return Array.from({ length: steps + 1 }, (_, step) => {

@@ -209,12 +209,12 @@ function crashBatch(lab: WatchedCluster, parameters: CrashParameters, size: numb
  * during one round.
  */
 function runToNextRound(world: World, intervalMs: number): void {
-  let [most, at] = [0, 0];
+  let [max, at] = [0, 0];
   for (let ms = 0; ms < intervalMs; ms++) {
     const before = world.counts.datagrams;
     world.run(1);
     const sent = world.counts.datagrams - before;
-    if (sent > most) [most, at] = [sent, ms];
+    if (sent > max) [max, at] = [sent, ms];
   }
   world.run(at);
 }

@@ -61,12 +61,12 @@ function valueAxis({ series, scale }: Plot): Axis {
   const tops = series.flatMap(({ y, errors }) =>
     y.map((value, i) => (value ?? 0) + (errors?.[i] ?? 0)),
   );
-  const most = Math.max(...tops) || 1;
-  const high = Math.ceil(Math.log10(most));
+  const max = Math.max(...tops) || 1;
+  const high = Math.ceil(Math.log10(max));
   if (scale === "linear") {
     const steps = [0.02, 0.05, 0.1, 0.2].map((share) => share * 10 ** high);
-    const step = steps.find((one) => most / one <= 6) ?? most;
-    const ticks = Array.from({ length: Math.ceil(most / step) + 1 }, (_, i) => i * step);
+    const step = steps.find((one) => max / one <= 6) ?? max;
+    const ticks = Array.from({ length: Math.ceil(max / step) + 1 }, (_, i) => i * step);
     return axisOver(ticks, (value) => value);
   }
   const positive = series

@@ -19,7 +19,7 @@ async function resultsAt(latencyMs: number, loss: number): Promise<AggregateResu
 }
 
 /** The value that no more than this share of the values exceeds. */
-function least(values: readonly number[], share: number): number {
+function min(values: readonly number[], share: number): number {
   return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] as number;
 }
 
@@ -34,15 +34,15 @@ test.each([
     const results = await resultsAt(latencyMs, loss);
     expect(results.length).toBeGreaterThan(10 * NODES);
     const offs = results.map(({ mean }) => Math.abs(mean - MEAN));
-    expect(least(offs, share) / MEAN).toBeLessThan(tolerance);
+    expect(min(offs, share) / MEAN).toBeLessThan(tolerance);
     const ofStated = results.map(({ mean, meanError }) => Math.abs(mean - MEAN) / meanError);
-    expect(least(ofStated, 0.95)).toBeLessThan(2);
+    expect(min(ofStated, 0.95)).toBeLessThan(2);
     expect(Math.max(...ofStated)).toBeLessThan(4);
     const counted = results.flatMap(({ count, countError }) => {
       return count === undefined || countError === undefined
         ? []
         : [Math.abs(count - NODES) / countError];
     });
-    expect(least(counted, 0.9)).toBeLessThan(3.5);
+    expect(min(counted, 0.9)).toBeLessThan(3.5);
   },
 );

@@ -71,14 +71,14 @@ describe("an aggregate", () => {
       const [a, b] = (await formed(2)) as [HearsayNode, HearsayNode];
       const one = a.aggregate("x", () => 1);
       b.aggregate("x", () => 3);
-      const heard: number[] = [];
-      one.subscribe(({ mean }) => heard.push(mean));
+      const received: number[] = [];
+      one.subscribe(({ mean }) => received.push(mean));
       const items: string[] = [];
       const reading = (async () => {
         for await (const { type } of one) items.push(type);
       })();
       await one.next();
-      await holds(cluster, () => expect(heard.at(-1)).toBeCloseTo(2, 2), 8000);
+      await holds(cluster, () => expect(received.at(-1)).toBeCloseTo(2, 2), 8000);
       expect(a.aggregates()).toEqual([one]);
       const waiting = one.next();
       await a.stop();

@@ -91,11 +91,11 @@ test("a rollout from memory to a database runs one job at a time", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const database = new VirtualDatabase(cluster);
   const running = new Set<string>();
-  let most = 0;
+  let max = 0;
   const program = (node: HearsayNode): void => {
     node.on("trouble", () => {});
     node.single("job", async ({ signal }) => {
-      most = Math.max(most, running.add(node.name).size);
+      max = Math.max(max, running.add(node.name).size);
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
       running.delete(node.name);
     });
@@ -108,7 +108,7 @@ test("a rollout from memory to a database runs one job at a time", async () => {
     await cluster.run(() => old.close());
   }
   await cluster.sleep("10s");
-  expect([most, ...running]).toEqual([1, expect.stringContaining("new-")]);
+  expect([max, ...running]).toEqual([1, expect.stringContaining("new-")]);
 });
 
 test("a lock that an old instance holds excludes an instance with the database", async () => {

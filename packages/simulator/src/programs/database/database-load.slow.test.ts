@@ -35,12 +35,12 @@ test.each([
 ])(
   "%i nodes with %i maps make as few calls as one node with one map, apart from registrations",
   async (size, maps) => {
-    const [least, load] = [await idleLoad(1, 1), await idleLoad(size, maps)];
-    expect(least.others).toBeGreaterThan(0);
+    const [min, load] = [await idleLoad(1, 1), await idleLoad(size, maps)];
+    expect(min.others).toBeGreaterThan(0);
     // Each second has one poll and two renewals of the job's lease.
-    expect(least.others).toBeLessThan(3.5 * 60);
+    expect(min.others).toBeLessThan(3.5 * 60);
     // Periodic calls fall differently into the minute.
-    expect(load.others).toBeLessThanOrEqual(least.others + 3);
-    expect(load.registrationsPerNode).toBeLessThanOrEqual(least.registrationsPerNode + 1);
+    expect(load.others).toBeLessThanOrEqual(min.others + 3);
+    expect(load.registrationsPerNode).toBeLessThanOrEqual(min.registrationsPerNode + 1);
   },
 );

@@ -203,14 +203,16 @@ test(
       await gossip.ready();
       return gossip;
     };
-    const heard: string[] = [];
-    (await launch("a")).on("delivered", ({ origin }) => heard.push(broadcast.nameOfOrigin(origin)));
+    const received: string[] = [];
+    (await launch("a")).on("delivered", ({ origin }) =>
+      received.push(broadcast.nameOfOrigin(origin)),
+    );
     for (let run = 0; run < 2; run++) {
       const publisher = await launch("b");
       publisher.command("flood", { ...PUBLISH, type: "publish" });
       await cluster.sleep(100);
       await publisher.close();
     }
-    expect(heard).toEqual(["b", "b"]);
+    expect(received).toEqual(["b", "b"]);
   }),
 );

@@ -25,17 +25,17 @@ test.each(Object.entries(CALLS))("%s does nothing if its signal is aborted", asy
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b"], { preset: "local" });
-    const heard: unknown[] = [];
-    b.on("message", (event) => heard.push(event));
-    b.topic("news").subscribe((message) => heard.push(message));
-    b.map("flags").watch((change) => heard.push(change));
-    b.on("update", (event) => heard.push(event));
+    const received: unknown[] = [];
+    b.on("message", (event) => received.push(event));
+    b.topic("news").subscribe((message) => received.push(message));
+    b.map("flags").watch((change) => received.push(change));
+    b.on("update", (event) => received.push(event));
     await b.topic("news").ready();
     const signal = AbortSignal.abort(new Error("enough"));
     await expect(call(a, { signal })).rejects.toThrow("enough");
     await expect(call(a, { signal: {} as never })).rejects.toMatchObject({ code: "ERR_OPTION" });
     await cluster.sleep("1s");
-    expect(heard).toEqual([]);
+    expect(received).toEqual([]);
   });
 });
 

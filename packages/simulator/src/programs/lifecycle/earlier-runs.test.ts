@@ -22,9 +22,9 @@ test.each([
   const cluster = new VirtualCluster({ seed: 7 });
   await cluster.run(async () => {
     const nodes = await cluster.form(["a", "b", "c"]);
-    const heard = new Map<string, string[]>();
+    const received = new Map<string, string[]>();
     const note = (way: string, text: string): void => {
-      heard.set(way, [...(heard.get(way) ?? []), text]);
+      received.set(way, [...(received.get(way) ?? []), text]);
     };
     for (const node of nodes) {
       for (const delivery of DELIVERIES) {
@@ -49,7 +49,7 @@ test.each([
     await say(again, "second");
     await cluster.sleep("5s");
     const all = ["first 1", "first 2", "second 1", "second 2"];
-    expect(heard.size).toBe(15);
-    for (const [way, texts] of heard) expect([way, texts.toSorted()]).toEqual([way, all]);
+    expect(received.size).toBe(15);
+    for (const [way, texts] of received) expect([way, texts.toSorted()]).toEqual([way, all]);
   });
 });

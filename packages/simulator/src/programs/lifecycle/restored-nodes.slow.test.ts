@@ -23,8 +23,9 @@ async function recordScenario(): Promise<Map<string, string>> {
   };
   await cluster.run(async () => {
     const [a, b, c] = await cluster.form(["a", "b", "c"], optionsOf);
-    const heard: number[] = [];
-    for (const node of [b, c]) node.topic<number>("t").subscribe(({ value }) => heard.push(value));
+    const received: number[] = [];
+    for (const node of [b, c])
+      node.topic<number>("t").subscribe(({ value }) => received.push(value));
     await Promise.all([b, c].map((node) => node.topic("t").ready()));
     for (let i = 0; i < 3; i++) await a.topic("t").publish(i);
 
@@ -32,9 +33,9 @@ async function recordScenario(): Promise<Map<string, string>> {
     await Promise.all([a, b].map((node) => node.map("m").ready()));
     await Promise.all(Array.from({ length: 40 }, (_, i) => a.map("m").set(`key ${i}`, i)));
     const late = await cluster.launch({ ...optionsOf("d"), name: "d", seeds: ["a"] });
-    late.topic<number>("t").subscribe(({ value }) => heard.push(value));
+    late.topic<number>("t").subscribe(({ value }) => received.push(value));
     await late.map("m").ready();
-    await cluster.until(() => heard.length === 9);
+    await cluster.until(() => received.length === 9);
     expect(late.map("m").size).toBe(40);
 
     expect(await b.lock("x", () => "held", { policy: "majority" })).toBe("held");

@@ -55,8 +55,8 @@ describe("close", () => {
 
   test("hands on what handlers, jobs and parts write and publish while they end", () =>
     withTrio(async ({ cluster, a, b, troubles }) => {
-      const heard: unknown[] = [];
-      b.topic("news").subscribe(({ value }) => heard.push(value));
+      const received: unknown[] = [];
+      b.topic("news").subscribe(({ value }) => received.push(value));
       const [news, flags] = [a.topic("news"), a.map("flags")];
       b.map("flags");
       const publishOnExit = async (who: string): Promise<string> => {
@@ -73,8 +73,8 @@ describe("close", () => {
       await cluster.sleep(100);
       await a.close();
       expect(await answer).toBe("handler");
-      expect(heard.toSorted()).toEqual(["handler", "job", "part"]);
-      expect(heard.map((who) => b.map("flags").get(who as string))).toEqual([true, true, true]);
+      expect(received.toSorted()).toEqual(["handler", "job", "part"]);
+      expect(received.map((who) => b.map("flags").get(who as string))).toEqual([true, true, true]);
       expect(troubles).toEqual([]);
     }));
 
@@ -334,14 +334,14 @@ describe("the order of calls", () => {
 
 test.each(["close", "stop"] as const)("%s hands on what waits in a channel", (method) =>
   withTrio(async ({ cluster, a, b, troubles }) => {
-    const heard: unknown[] = [];
-    b.channel("log", { message: (value) => void heard.push(value) });
+    const received: unknown[] = [];
+    b.channel("log", { message: (value) => void received.push(value) });
     const log = a.channel<number>("log", {});
     await cluster.sleep("2s");
     const numbers = Array.from({ length: 500 }, (_, i) => i);
     for (const i of numbers) void log.send("b", i);
     await a[method]();
-    expect(heard).toEqual(numbers);
+    expect(received).toEqual(numbers);
     expect(troubles).toEqual([]);
   }),
 );
@@ -394,14 +394,14 @@ test.each(["none", "sender"] as const)(
   "a topic of order %s that was closed has handed on all publications, also those that waited for a link",
   (order) =>
     withTrio(async ({ cluster, a, b }) => {
-      const heard: unknown[] = [];
-      b.topic("news", { order }).subscribe(({ value }) => heard.push(value));
+      const received: unknown[] = [];
+      b.topic("news", { order }).subscribe(({ value }) => received.push(value));
       const news = a.topic("news", { order });
       const numbers = Array.from({ length: 200 }, (_, i) => i);
       for (const i of numbers) void news.publish(i);
       await news.close();
       await cluster.kill(a);
       await cluster.sleep("3s");
-      expect(heard).toEqual(numbers);
+      expect(received).toEqual(numbers);
     }),
 );

@@ -5,8 +5,8 @@ test("a busy watcher hears of an expired key, also if the owner's word comes bef
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b"], { state: { intervalMs: 100, eagerMs: 20 } });
-    const heard = { set: 0, delete: 0 };
-    b.state.watch(({ type }) => void heard[type]++, { member: "a" });
+    const received = { set: 0, delete: 0 };
+    b.state.watch(({ type }) => void received[type]++, { member: "a" });
     cluster.slow("b", 10);
     for (let i = 0; i < 60; i++) {
       a.state.set(`lease ${i}`, 1, { ttlMs: 1000 });
@@ -15,8 +15,8 @@ test("a busy watcher hears of an expired key, also if the owner's word comes bef
     await cluster.sleep("1500ms");
     cluster.calm();
     await cluster.sleep("20s");
-    expect(heard.set).toBeGreaterThan(40);
-    expect(heard.delete).toBe(heard.set);
+    expect(received.set).toBeGreaterThan(40);
+    expect(received.delete).toBe(received.set);
   });
 });
 

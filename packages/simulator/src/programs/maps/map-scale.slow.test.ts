@@ -136,14 +136,14 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
     expect(links).toBeLessThan(3 * Math.log2(NODES));
 
     /** The most datagrams and the most segments in a second, for each node. */
-    const busiestSecond = async (isOver: () => boolean) => {
-      const most = { datagrams: 0, segments: 0 };
-      while (!isOver()) {
+    const busiestSecond = async (isFinished: () => boolean) => {
+      const max = { datagrams: 0, segments: 0 };
+      while (!isFinished()) {
         const { packets, datagrams } = await meter.during(() => cluster.sleep("1s"));
-        most.datagrams = Math.max(most.datagrams, datagrams / NODES);
-        most.segments = Math.max(most.segments, (packets - datagrams) / NODES);
+        max.datagrams = Math.max(max.datagrams, datagrams / NODES);
+        max.segments = Math.max(max.segments, (packets - datagrams) / NODES);
       }
-      return most;
+      return max;
     };
     const hasAll = (): boolean => cluster.nodes.every((node) => node.map("m").size === NODES);
     cluster.partition(nodes.slice(0, NODES / 2), nodes.slice(NODES / 2));

@@ -13,9 +13,9 @@ test.each<DetectionOptions>([
   async (detection) => {
     const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.1, 1] } });
     const [a, b, c] = await cluster.form(["n0", "n1", "n2"], { preset: "local", detection });
-    const told: JudgementEvent[] = [];
+    const reported: JudgementEvent[] = [];
     const keep = (event: JudgementEvent): void => {
-      if (event.name === "n2") told.push(event);
+      if (event.name === "n2") reported.push(event);
     };
     for (const node of [a, b]) {
       node.on("judgement", (event) => event.state === "failed" && keep(event));
@@ -31,8 +31,8 @@ test.each<DetectionOptions>([
     );
     expect(a.judgement("n2")?.state).toBe("alive");
     await cluster.kill(c);
-    await holds(cluster, () => expect(told).toHaveLength(2), 15_000);
-    for (const event of told) expect(event).toMatchObject({ detector: detection.detector });
+    await holds(cluster, () => expect(reported).toHaveLength(2), 15_000);
+    for (const event of reported) expect(event).toMatchObject({ detector: detection.detector });
     expect([a, b].map((node) => node.judgement("n2")?.state)).toEqual(["failed", "failed"]);
   },
 );

@@ -17,10 +17,10 @@ function rows(node: HearsayNode, gone: boolean): string[] {
   return node.members({ gone }).map(({ name, state }) => `${name} ${state}`);
 }
 
-function heardBy(node: HearsayNode): string[] {
-  const heard: string[] = [];
-  node.on("message", ({ payload }) => heard.push(new TextDecoder().decode(payload)));
-  return heard;
+function receivedBy(node: HearsayNode): string[] {
+  const received: string[] = [];
+  node.on("message", ({ payload }) => received.push(new TextDecoder().decode(payload)));
+  return received;
 }
 
 describe("a node that has nobody to tell", () => {
@@ -31,13 +31,13 @@ describe("a node that has nobody to tell", () => {
     await cluster.run(() => a.setTags({ role: "first" }));
     expect(queued(a)).toBe(0);
     const b = cluster.createNode({ ...local, name: "b", seeds: ["a"] });
-    const heard = heardBy(b);
+    const received = receivedBy(b);
     await cluster.run(() => b.start());
     await cluster.until(() => b.member("a")?.tags.get("role") === "first");
     a.broadcast(text("hello"));
-    await cluster.until(() => heard.length > 0);
+    await cluster.until(() => received.length > 0);
     await cluster.sleep("5s");
-    expect(heard).toEqual(["hello"]);
+    expect(received).toEqual(["hello"]);
   });
 
   test("gives up what waits when the last of the others is dead", async () => {
@@ -57,14 +57,14 @@ test("a newcomer is not sent the broadcasts that wait from before its time", asy
   await cluster.kill(b);
   for (let i = 0; i < 50; i++) a.broadcast(text("before"));
   const c = cluster.createNode({ ...local, name: "c", seeds: ["a"] });
-  const heard = heardBy(c);
+  const received = receivedBy(c);
   await cluster.run(() => c.start());
   await cluster.until(() => a.member("c") !== undefined);
   expect(queued(a)).toBeGreaterThan(50);
   a.broadcast(text("after"));
-  await cluster.until(() => heard.length > 0);
+  await cluster.until(() => received.length > 0);
   await cluster.sleep("10s");
-  expect(heard).toEqual(["after"]);
+  expect(received).toEqual(["after"]);
 });
 
 describe("members that are gone", () => {

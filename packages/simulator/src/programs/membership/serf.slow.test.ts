@@ -11,14 +11,14 @@ describe("events", () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
       const nodes = await cluster.form(["a", "b", "c", "d"], local);
-      const heard = new Map(nodes.map(({ name }) => [name, [] as string[]]));
+      const received = new Map(nodes.map(({ name }) => [name, [] as string[]]));
       for (const node of nodes) {
-        node.serf.on("event", ({ name }) => heard.get(node.name)?.push(name));
+        node.serf.on("event", ({ name }) => received.get(node.name)?.push(name));
       }
       const names = Array.from({ length: 40 }, (_, i) => `e${i}`);
       await Promise.all(names.map((name, i) => (nodes[i % 4] as HearsayNode).serf.event(name)));
       await cluster.sleep("40s");
-      for (const list of heard.values()) expect(list.toSorted()).toEqual(names.toSorted());
+      for (const list of received.values()) expect(list.toSorted()).toEqual(names.toSorted());
     });
   });
 
@@ -31,26 +31,26 @@ describe("events", () => {
       const b = await cluster.launch({ ...waiting, name: "b" });
       const c = await cluster.launch({ ...waiting, name: "c" });
       await cluster.until(() => [a, b, c].every((node) => node.members().length === 3));
-      const heard: string[] = [];
-      a.serf.on("event", ({ name }) => heard.push(name));
+      const received: string[] = [];
+      a.serf.on("event", ({ name }) => received.push(name));
       cluster.partition(["a"], ["b", "c"]);
       await cluster.sleep("1m");
       await b.serf.event("missed");
       await cluster.sleep("5s");
-      expect([a.members().length, heard]).toEqual([1, []]);
+      expect([a.members().length, received]).toEqual([1, []]);
       cluster.repair();
       await cluster.sleep("1m");
-      expect([a.members().length, heard]).toEqual([3, ["missed"]]);
+      expect([a.members().length, received]).toEqual([3, ["missed"]]);
     });
   });
 
   test("arrive by state exchanges if all packets are lost, also after a restart", async () => {
     const cluster = new VirtualCluster({ seed: 14 });
     await cluster.run(async () => {
-      const heard = new Map<string, string[]>();
+      const received = new Map<string, string[]>();
       const listen = (node: HearsayNode): void => {
-        const names = heard.get(node.name) ?? [];
-        heard.set(node.name, names);
+        const names = received.get(node.name) ?? [];
+        received.set(node.name, names);
         node.serf.on("event", ({ name }) => names.push(name));
       };
       const [a, b, c] = await cluster.form(["a", "b", "c"], local);
@@ -60,14 +60,14 @@ describe("events", () => {
       await Promise.all([a, b, c].map((node) => node.serf.event(`of ${node.name}`)));
       await cluster.sleep("1m");
       const first = ["of a", "of b", "of c"];
-      for (const names of heard.values()) expect(names.toSorted()).toEqual(first);
+      for (const names of received.values()) expect(names.toSorted()).toEqual(first);
       const again = await cluster.restart("b");
       listen(again);
       await cluster.until(() => again.members().length === 3);
       await Promise.all([a, again, c].map((node) => node.serf.event(`again of ${node.name}`)));
       await cluster.sleep("1m");
       const all = ["again of a", "again of b", "again of c", ...first];
-      for (const names of heard.values()) expect(names.toSorted()).toEqual(all);
+      for (const names of received.values()) expect(names.toSorted()).toEqual(all);
     });
   });
 
@@ -78,8 +78,8 @@ describe("events", () => {
       await a.serf.event("before");
       await cluster.sleep("20s");
       const late = cluster.createNode({ ...local, name: "c", seeds: ["a"] });
-      const heard: string[] = [];
-      late.serf.on("event", ({ name }) => heard.push(name));
+      const received: string[] = [];
+      late.serf.on("event", ({ name }) => received.push(name));
       await late.start();
       const curious = cluster.createNode({ ...local, name: "d" });
       const replayed: string[] = [];
@@ -90,7 +90,7 @@ describe("events", () => {
       await cluster.sleep("5s");
       await a.serf.event("after");
       await cluster.sleep("40s");
-      expect(heard).toEqual(["after"]);
+      expect(received).toEqual(["after"]);
       expect(replayed).toEqual(["before", "after"]);
     });
   });
@@ -105,15 +105,15 @@ describe("events", () => {
       await b.stop();
       await a.serf.event("missed");
       const again = cluster.createNode({ ...local, name: "b2" });
-      const heard: string[] = [];
-      again.serf.on("event", ({ name }) => heard.push(name));
+      const received: string[] = [];
+      again.serf.on("event", ({ name }) => received.push(name));
       await again.start();
       await again.serf.resume(clocks);
       await again.serf.replay();
       expect(again.serf.clocks).toEqual(clocks);
       await again.join(a.address);
       await cluster.sleep("5s");
-      expect(heard).toEqual(["missed"]);
+      expect(received).toEqual(["missed"]);
       await expect(again.serf.resume({ ...clocks, events: 0 })).rejects.toThrow(/clocks\.events/u);
     });
   });
@@ -122,12 +122,12 @@ describe("events", () => {
     const cluster = new VirtualCluster({ seed: 3 });
     await cluster.run(async () => {
       const [a, b] = await cluster.form(["a", "b"], local);
-      const heard: SerfUserEvent[] = [];
-      b.serf.on("event", (event) => heard.push(event));
+      const received: SerfUserEvent[] = [];
+      b.serf.on("event", (event) => received.push(event));
       const payload = Uint8Array.from({ length: 400 }, (_, i) => i % 256);
       await a.serf.event("bytes", payload, { coalesce: true });
       await cluster.sleep("5s");
-      expect(heard).toMatchObject([{ name: "bytes", payload, coalesce: true, ltime: 1 }]);
+      expect(received).toMatchObject([{ name: "bytes", payload, coalesce: true, ltime: 1 }]);
       await expect(a.serf.event("large", "x".repeat(512))).rejects.toMatchObject({
         code: "ERR_MESSAGE_TOO_LARGE",
       });

@@ -9,9 +9,9 @@ test("a buffer that is used again does not change what was sent or written", asy
   await cluster.run(async () => {
     const options = { state: { encoding: bytesEncoding } };
     const [a, b] = (await cluster.form(["a", "b"], options)) as [HearsayNode, HearsayNode];
-    const heard: (number | undefined)[] = [];
-    b.topic("t", { encoding: bytesEncoding }).subscribe(({ value }) => heard.push(value[0]));
-    b.on("message", ({ payload }) => heard.push(payload[0]));
+    const received: (number | undefined)[] = [];
+    b.topic("t", { encoding: bytesEncoding }).subscribe(({ value }) => received.push(value[0]));
+    b.on("message", ({ payload }) => received.push(payload[0]));
     const map = a.map("m", { encoding: bytesEncoding });
     const buffer = Buffer.of(1);
     const published = a.topic("t", { encoding: bytesEncoding }).publish(buffer);
@@ -22,7 +22,7 @@ test("a buffer that is used again does not change what was sent or written", asy
     buffer[0] = 2;
     await Promise.all([published, sent, written]);
     await cluster.sleep("5s");
-    expect(heard).toEqual([1, 1, 1]);
+    expect(received).toEqual([1, 1, 1]);
     expect([map.get("k"), a.state.of("a").get("k")]).toEqual([Uint8Array.of(1), Uint8Array.of(1)]);
   });
 });

@@ -12,13 +12,13 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** Describes the differences that a node sees in a room. */
 function follow(node: HearsayNode, room = "lobby"): string[] {
-  const told: string[] = [];
+  const reported: string[] = [];
   node.presence(room).watch((diff) => {
     for (const kind of ["joins", "leaves", "updates"] as const) {
-      for (const { key, metas } of diff[kind]) told.push(`${key} ${kind} ${metas.join()}`);
+      for (const { key, metas } of diff[kind]) reported.push(`${key} ${kind} ${metas.join()}`);
     }
   });
-  return told;
+  return reported;
 }
 
 async function start() {
@@ -31,7 +31,7 @@ async function start() {
 test("a user with two tabs on two instances joins once, is listed once, and leaves once", async () => {
   const { cluster, nodes } = await start();
   const [a, b, c] = nodes;
-  const [told, elsewhere] = [follow(c), follow(c, "kitchen")];
+  const [reported, elsewhere] = [follow(c), follow(c, "kitchen")];
   const phone = b.presence("lobby").track("ann", "phone");
   await cluster.sleep(50);
   const desk = a.presence("lobby").track("ann", "desk");
@@ -45,7 +45,7 @@ test("a user with two tabs on two instances joins once, is listed once, and leav
   }
   desk.update("too late");
   await cluster.sleep(50);
-  expect(told).toEqual([
+  expect(reported).toEqual([
     "ann joins phone",
     "ann updates desk,phone",
     "ann updates away,phone",
@@ -58,17 +58,22 @@ test("a user with two tabs on two instances joins once, is listed once, and leav
 test("entries go within 10 s after a cut, and return after its repair", async () => {
   const { cluster, nodes } = await start();
   const [a, , c] = nodes;
-  const told = follow(c);
+  const reported = follow(c);
   const [, bob] = ["ann", "bob"].map((key) => a.presence("lobby").track(key, 1));
   await cluster.sleep(50);
   cluster.partition(["a"], ["b", "c"]);
   await cluster.until(() => c.presence("lobby").list().length === 0, { within: "10s" });
   bob!.untrack();
   cluster.repair();
-  await cluster.until(() => told.length === 5);
+  await cluster.until(() => reported.length === 5);
   await cluster.kill(a);
-  await cluster.until(() => told.length === 6, { within: "10s" });
-  expect(told.slice(2)).toEqual(["ann leaves 1", "bob leaves 1", "ann joins 1", "ann leaves 1"]);
+  await cluster.until(() => reported.length === 6, { within: "10s" });
+  expect(reported.slice(2)).toEqual([
+    "ann leaves 1",
+    "bob leaves 1",
+    "ann joins 1",
+    "ann leaves 1",
+  ]);
 });
 
 test("a newcomer has all entries when it is ready, and may track before its start", async () => {
@@ -94,10 +99,10 @@ test("a watcher gets nothing that its first list had, and its exception costs no
     throw new Error("mine");
   });
   lobby.track("ann", 1);
-  const told = follow(nodes[0]);
+  const reported = follow(nodes[0]);
   lobby.track("bob", 2);
   await cluster.sleep(50);
-  expect(told).toEqual(["bob joins 2"]);
+  expect(reported).toEqual(["bob joins 2"]);
   expect(troubles).toContain("ERR_HANDLER");
 });
 

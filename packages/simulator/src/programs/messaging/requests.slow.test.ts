@@ -47,9 +47,9 @@ describe("a request to a member", () => {
   test("is one of thousands under way at once", async () => {
     await withPair(async ([a, b], cluster) => {
       let running = 0;
-      let most = 0;
+      let max = 0;
       b.handle("wait", async (value) => {
-        most = Math.max(most, ++running);
+        max = Math.max(max, ++running);
         await cluster.sleep("1s");
         running--;
         return value;
@@ -57,7 +57,7 @@ describe("a request to a member", () => {
       const numbers = Array.from({ length: 1000 }, (_, i) => i);
       const answers = await Promise.all(numbers.map((i) => a.requestTo("b", "wait", i)));
       expect(answers).toEqual(numbers);
-      expect(most).toBe(1000);
+      expect(max).toBe(1000);
     });
   });
 

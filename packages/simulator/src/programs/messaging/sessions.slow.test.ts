@@ -105,14 +105,14 @@ describe("limits on links", () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
       const [a] = await cluster.form(names(20), { requests: { maxMembers: 3 } }, echo);
-      let most = 0;
+      let max = 0;
       const answers = names(20).map(async (name) => {
         const answer = await a?.requestTo(name, "echo", name);
-        most = Math.max(most, a?.stats().links ?? 0);
+        max = Math.max(max, a?.stats().links ?? 0);
         return answer;
       });
       expect(await Promise.all(answers)).toEqual(names(20));
-      expect(most).toBe(3);
+      expect(max).toBe(3);
     });
   });
 

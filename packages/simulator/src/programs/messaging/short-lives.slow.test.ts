@@ -8,11 +8,11 @@ const network = { latencyMs: [5, 40] } as const;
 describe("right after its start, a node with seeds", () => {
   async function withScript(act: (script: HearsayNode) => Promise<unknown>): Promise<unknown[]> {
     const cluster = new VirtualCluster({ seed: 1, network });
-    const heard: unknown[] = [];
+    const received: unknown[] = [];
     await cluster.run(async () => {
       const server = await cluster.launch({ name: "server" });
-      server.topic("news").subscribe(({ value }) => heard.push(value));
-      server.serf.on("event", ({ name }) => heard.push(name));
+      server.topic("news").subscribe(({ value }) => received.push(value));
+      server.serf.on("event", ({ name }) => received.push(name));
       server.serf.on("query", (query) => void query.respond("here"));
       const script = await cluster.launch({ name: "script", seeds: ["server"] });
       await act(script);
@@ -20,12 +20,12 @@ describe("right after its start, a node with seeds", () => {
       await script.stop();
       await cluster.sleep("1s");
     });
-    return heard;
+    return received;
   }
 
   test.each(["tree", "flood", "rumor", "mail"] as const)("publishes by %s", async (delivery) => {
-    const heard = await withScript((script) => script.topic("news", { delivery }).publish(7));
-    expect(heard).toEqual([7]);
+    const received = await withScript((script) => script.topic("news", { delivery }).publish(7));
+    expect(received).toEqual([7]);
   });
 
   test("sends Serf's events", async () => {
@@ -172,10 +172,10 @@ describe("an ordered topic with more messages than a new neighbour gets at once"
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
       const [a, b] = await cluster.form(["a", "b"], { preset: "local" });
-      const heard: unknown[] = [];
-      b.topic("numbers", options).subscribe(({ value }) => heard.push(value));
+      const received: unknown[] = [];
+      b.topic("numbers", options).subscribe(({ value }) => received.push(value));
       await a.topic("numbers", options).publish(0);
-      await cluster.until(() => heard.length === 1);
+      await cluster.until(() => received.length === 1);
       cluster.partition(["a"], ["b"]);
       await cluster.sleep("1m");
       const numbers = Array.from({ length: 2500 }, (_, i) => i);
@@ -183,7 +183,7 @@ describe("an ordered topic with more messages than a new neighbour gets at once"
       cluster.repair();
       await a.join(b.address);
       await cluster.sleep("30s");
-      expect(heard).toEqual(numbers);
+      expect(received).toEqual(numbers);
     });
   });
 });

@@ -202,7 +202,7 @@ test.each(["partition", "crash"])(
   async (fault) => {
     const cluster = new VirtualCluster({ seed: 1 });
     const runs: { name: string; signal: AbortSignal }[] = [];
-    let most = 0;
+    let max = 0;
     const running = (): string[] =>
       runs.filter((run) => !run.signal.aborted).map((run) => run.name);
     await cluster.form(["a", "b", "c"], {}, (node) => {
@@ -211,7 +211,7 @@ test.each(["partition", "crash"])(
         "job",
         ({ signal }) => {
           runs.push({ name: node.name, signal });
-          most = Math.max(most, running().length);
+          max = Math.max(max, running().length);
           return new Promise((resolve) => signal.addEventListener("abort", resolve));
         },
         { policy: "majority" },
@@ -225,7 +225,7 @@ test.each(["partition", "crash"])(
     await cluster.sleep("5s");
     expect(running()).not.toContain(runner);
     await cluster.sleep("5s");
-    expect([most, running().length]).toEqual([1, 1]);
+    expect([max, running().length]).toEqual([1, 1]);
   },
 );
 

@@ -14,11 +14,11 @@ const upTo = (count: number) => Array.from({ length: count }, (_, i) => i);
 const quiet = (node: HearsayNode) => void node.on("trouble", () => {});
 
 function listen(node: HearsayNode, topic: string, options: TopicOptions<unknown> = {}) {
-  const heard = { values: [] as unknown[], missed: 0 };
-  node.topic(topic, options).subscribe(({ value }) => heard.values.push(value), {
-    onMissed: ({ count }) => (heard.missed += count),
+  const received = { values: [] as unknown[], missed: 0 };
+  node.topic(topic, options).subscribe(({ value }) => received.values.push(value), {
+    onMissed: ({ count }) => (received.missed += count),
   });
-  return heard;
+  return received;
 }
 
 const allReady = (nodes: readonly HearsayNode[], topic: string) =>
@@ -46,7 +46,7 @@ describe("a message of 1 kB", () => {
     await cluster.run(async () => {
       const nodes = await cluster.form(named(size));
       const subscribers = nodes.slice(1, 1 + count);
-      const heard = subscribers.map((node) => listen(node, "t"));
+      const received = subscribers.map((node) => listen(node, "t"));
       // Those that only publish get nothing either.
       for (const node of nodes.slice(-3)) await node.topic("t").publish("first");
       await allReady(subscribers, "t");
@@ -57,7 +57,7 @@ describe("a message of 1 kB", () => {
         await nodes[0]!.topic("t").publish(text);
         await cluster.sleep(20);
       }
-      expect(heard.map(({ values }) => values.length)).toEqual(heard.map(() => 53));
+      expect(received.map(({ values }) => values.length)).toEqual(received.map(() => 53));
       const theirs = bytes((from, to) => from <= count && to <= count);
       expect(theirs).toBeLessThan(1.3 * count * 50 * 1000);
       // What the others get is the members' own traffic.
@@ -75,13 +75,13 @@ describe("a message of 1 kB", () => {
     await cluster.run(async () => {
       const options = (name: string) => ({ ...more, tags: { [tag]: `${+name.slice(1) % 3}` } });
       const nodes = await cluster.form(named(24), options);
-      const heard = nodes.map((node) => listen(node, "t"));
+      const received = nodes.map((node) => listen(node, "t"));
       await allReady(nodes, "t");
       await cluster.sleep("3s");
       const bytes = meter();
       for (const node of nodes) await node.topic("t").publish(text.repeat(10));
       await cluster.sleep("1s");
-      expect(heard.map(({ values }) => values.length)).toEqual(heard.map(() => 24));
+      expect(received.map(({ values }) => values.length)).toEqual(received.map(() => 24));
       const crossings = bytes((from, to) => from % 3 !== to % 3) / (24 * 2 * 10_000);
       if (isOnce) expect(crossings).toBeLessThan(1.2);
       else expect(crossings).toBeGreaterThan(3);
@@ -99,19 +99,19 @@ describe("a subscriber behind a partition", () => {
     return cluster.run(async () => {
       const [a, b, c] = await cluster.form(["a", "b", "c"], {}, quiet);
       listen(b, "t");
-      const heard = listen(c, "t", options);
+      const received = listen(c, "t", options);
       await allReady([b, c], "t");
       cluster.partition([a, b], [c]);
       await cluster.sleep("40s");
       for (let i = 0; i < count; i++) await a.topic("t", options).publish(value(i));
       await cluster.sleep("30s");
       cluster.repair();
-      await cluster.until(() => heard.values.length + heard.missed > 0, { within: "2m" });
+      await cluster.until(() => received.values.length + received.missed > 0, { within: "2m" });
       const since = cluster.now();
-      await cluster.until(() => heard.values.length + heard.missed >= count);
+      await cluster.until(() => received.values.length + received.missed >= count);
       const tookMs = cluster.now() - since;
       await cluster.sleep("20s");
-      return { ...heard, tookMs };
+      return { ...received, tookMs };
     });
   }
 
@@ -144,11 +144,11 @@ test("a loss reaches iterators, the event, and as trouble those that do not ask"
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b"], { topics: { repair: { maxCount: 1 } } });
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     b.on("skipped", ({ topic, origin, from, to, count }) =>
-      told.push([topic, origin, from, to, count]),
+      reported.push([topic, origin, from, to, count]),
     );
-    b.on("trouble", ({ error }) => told.push((error as { code?: string }).code));
+    b.on("trouble", ({ error }) => reported.push((error as { code?: string }).code));
     b.topic("t").subscribe(() => {});
     const messages = b.topic("t").messages();
     await b.topic("t").ready();
@@ -160,11 +160,11 @@ test("a loss reaches iterators, the event, and as trouble those that do not ask"
     await a.topic("t").close();
     await a.topic("other").publish(3);
     await cluster.sleep(1);
-    told.length = 0;
+    reported.length = 0;
     cluster.repair();
     const missed = { type: "missed", count: 2, topic: "t", origin: "a" };
     expect((await messages.next()).value).toEqual(missed);
-    expect(told).toEqual(["ERR_MISSED", ["t", "a", 1, 2, 2]]);
+    expect(reported).toEqual(["ERR_MISSED", ["t", "a", 1, 2, 2]]);
     expect(() => b.topic("t").subscribe(() => {}, { onMised: () => {} } as object)).toThrow(
       /did you mean onMissed/u,
     );
@@ -177,11 +177,11 @@ test.each(["flood", "rumor", "mail"] as Delivery[])(
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
       const [a, b] = await cluster.form(["a", "b"]);
-      const heard = listen(b, "t");
+      const received = listen(b, "t");
       await a.topic("t", { delivery }).ready();
       for (const i of upTo(30)) await a.topic("t").publish(i);
       await cluster.sleep("20s");
-      expect([heard.values.length, heard.missed]).toEqual([30, 0]);
+      expect([received.values.length, received.missed]).toEqual([30, 0]);
     });
   },
 );
@@ -210,7 +210,7 @@ test("a relay that pauses for a second at 4,000 messages a second costs nobody a
     await cluster.sleep(100);
     expect(lags.map(({ length }) => length)).toEqual(nodes.map(() => 8000));
     const healthy = lags.filter((_, i) => !relays.has(nodes[i]!.name)).flat();
-    const worst = healthy.reduce((most, ms) => Math.max(most, ms));
+    const worst = healthy.reduce((max, ms) => Math.max(max, ms));
     expect(worst).toBeGreaterThan(200);
     expect(worst).toBeLessThan(500);
     // The detour has ended.
@@ -249,11 +249,11 @@ test("a subscriber that has just joined misses nothing of a script that ends at 
     const nodes = await cluster.form(named(20));
     for (const [i, script] of nodes.slice(10).entries()) {
       const node = await cluster.launch({ name: `new ${i}`, seeds: ["n0"] });
-      const heard = listen(node, `t${i}`, { history: false });
+      const received = listen(node, `t${i}`, { history: false });
       await node.topic(`t${i}`).ready();
       void script.topic(`t${i}`).publish(i);
       await script.close();
-      expect(heard.values).toEqual([i]);
+      expect(received.values).toEqual([i]);
     }
   });
 });
@@ -266,13 +266,13 @@ test("topics that are opened and closed at 1,000 a second work from ready on", a
     const at = (i: number) => nodes[i % nodes.length]!;
     for (const i of upTo(count)) at(i).topic(`room ${i}`);
     await cluster.sleep("1s");
-    let heard = 0;
+    let received = 0;
     let slowestMs = 0;
     const visit = async (i: number) => {
       const [name, since] = [`room ${count + i}`, cluster.now()];
       at(i)
         .topic(name)
-        .subscribe(() => heard++);
+        .subscribe(() => received++);
       await at(i).topic(name).ready();
       slowestMs = Math.max(slowestMs, cluster.now() - since);
       await at(i + 1)
@@ -291,7 +291,7 @@ test("topics that are opened and closed at 1,000 a second work from ready on", a
       await cluster.sleep(1);
     }
     await Promise.all(visits);
-    expect(heard).toBe(1000 * seconds);
+    expect(received).toBe(1000 * seconds);
     expect(slowestMs).toBeLessThan(200);
   });
 });

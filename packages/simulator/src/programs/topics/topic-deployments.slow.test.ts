@@ -104,10 +104,10 @@ test("instances that start together are not ready before they have met the runni
     const newcomers = ["a", "b"].map((name) => cluster.createNode({ name, discovery: "dns:app" }));
     cluster.partition([old], newcomers);
     cluster.setTimeout(() => cluster.repair(), "2s");
-    const heard: unknown[] = [];
+    const received: unknown[] = [];
     const starts = newcomers.map(async (node) => {
       await node.start();
-      node.topic("t").subscribe(({ value }) => heard.push(value));
+      node.topic("t").subscribe(({ value }) => received.push(value));
       await node.topic("t").ready();
     });
     await Promise.all(starts);
@@ -115,7 +115,7 @@ test("instances that start together are not ready before they have met the runni
     await cluster.sleep(100);
     await cluster.kill(old);
     await cluster.sleep("10s");
-    expect(heard).toEqual(["last", "last"]);
+    expect(received).toEqual(["last", "last"]);
   });
 });
 

@@ -5,7 +5,7 @@ import type { Delivery } from "../../../../hearsay/src/gossip/topic/api/topic-op
 import type { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-interface Heard {
+interface Received {
   readonly at: string;
   readonly origin: string;
   readonly sentAt: number;
@@ -17,14 +17,14 @@ function listen(
   cluster: VirtualCluster,
   nodes: readonly HearsayNode[],
   topic: string,
-  heard: Heard[] = [],
-): Heard[] {
+  received: Received[] = [],
+): Received[] {
   for (const node of nodes) {
     node.topic<number>(topic).subscribe(({ value, origin }) => {
-      heard.push({ at: node.name, origin, sentAt: value, ms: cluster.now() - value });
+      received.push({ at: node.name, origin, sentAt: value, ms: cluster.now() - value });
     });
   }
-  return heard;
+  return received;
 }
 
 test.each(["tree", "flood", "rumor", "mail"] as Delivery[])(
@@ -33,7 +33,7 @@ test.each(["tree", "flood", "rumor", "mail"] as Delivery[])(
     const cluster = new VirtualCluster({ seed: 3 });
     await cluster.run(async () => {
       const nodes = await cluster.form(["a", "b", "c", "d"]);
-      const heard = listen(cluster, nodes, "t");
+      const received = listen(cluster, nodes, "t");
       await cluster.sleep("3s");
       const script = cluster.createNode({ name: "script" });
       await script.start();
@@ -42,7 +42,7 @@ test.each(["tree", "flood", "rumor", "mail"] as Delivery[])(
       await script.leave();
       await script.stop();
       await cluster.sleep("2s");
-      expect(heard.map(({ at }) => at).toSorted()).toEqual(["a", "b", "c", "d"]);
+      expect(received.map(({ at }) => at).toSorted()).toEqual(["a", "b", "c", "d"]);
     });
   },
 );
@@ -50,14 +50,14 @@ test.each(["tree", "flood", "rumor", "mail"] as Delivery[])(
 test("a node that leaves faster than a cycle of rumors sends its rumor first", async () => {
   const cluster = new VirtualCluster({ seed: 3 });
   await cluster.run(async () => {
-    const heard = listen(cluster, await cluster.form(["a", "b"]), "t");
+    const received = listen(cluster, await cluster.form(["a", "b"]), "t");
     const topics = { rumor: { intervalMs: 800 } };
     const script = await cluster.launch({ name: "script", topics });
     await script.join("a");
     await script.topic<number>("t", { delivery: "rumor" }).publish(cluster.now());
     await script.leave();
     await script.stop();
-    await cluster.until(() => heard.length === 2, { within: "5s" });
+    await cluster.until(() => received.length === 2, { within: "5s" });
   });
 });
 
@@ -65,12 +65,12 @@ test("a node that closes sends each rumor of a burst, one packet in each cycle",
   const cluster = new VirtualCluster({ seed: 3 });
   await cluster.run(async () => {
     const [script, other] = await cluster.form(["script", "other"]);
-    let heard = 0;
-    other.topic("t").subscribe(() => heard++);
+    let received = 0;
+    other.topic("t").subscribe(() => received++);
     const topic = script.topic("t", { delivery: "rumor" });
     for (let i = 0; i < 10; i++) await topic.publish("x".repeat(900));
     await script.close();
-    expect(heard).toBe(10);
+    expect(received).toBe(10);
   });
 });
 
@@ -78,14 +78,14 @@ test("a node that stops right after it has published sends what it has published
   const cluster = new VirtualCluster({ seed: 5 });
   await cluster.run(async () => {
     const nodes = await cluster.form(["a", "b", "c"]);
-    const heard = listen(cluster, nodes, "t");
+    const received = listen(cluster, nodes, "t");
     const script = cluster.createNode({ name: "script" });
     await script.start();
     await script.join("a");
     void script.topic<number>("t").publish(cluster.now());
     await script.stop();
     await cluster.sleep("3s");
-    expect(heard).toHaveLength(3);
+    expect(received).toHaveLength(3);
   });
 });
 
@@ -96,12 +96,12 @@ test.each([3, 5, 20])(
     await cluster.run(async () => {
       const names = Array.from({ length: count }, (_, i) => `n${i}`);
       await cluster.form(names);
-      const heard = listen(cluster, cluster.nodes, "t");
+      const received = listen(cluster, cluster.nodes, "t");
       await cluster.sleep("3s");
       for (let round = 0; round < 12; round++) {
         if (round === 6) {
           const node = await cluster.restart("n1");
-          listen(cluster, [node], "t", heard);
+          listen(cluster, [node], "t", received);
           await node.topic("t").ready();
         }
         const began = cluster.now();
@@ -109,7 +109,7 @@ test.each([3, 5, 20])(
         for (const node of publishers) void node.topic<number>("t").publish(cluster.now());
         await cluster.sleep("1s");
         // A node that has restarted gets earlier messages once more.
-        const now = heard.filter(({ sentAt }) => sentAt >= began);
+        const now = received.filter(({ sentAt }) => sentAt >= began);
         expect(now).toHaveLength(publishers.length * count);
         expect(Math.max(...now.map(({ ms }) => ms))).toBeLessThan(50);
       }
@@ -123,19 +123,19 @@ test.each([3, 5, 20])(
     const cluster = new VirtualCluster({ seed: count });
     await cluster.run(async () => {
       await cluster.form(Array.from({ length: count }, (_, i) => `n${i}`));
-      const heard = listen(cluster, cluster.nodes, "t");
+      const received = listen(cluster, cluster.nodes, "t");
       for (const node of cluster.nodes) void node.topic<number>("t").publish(cluster.now());
       await cluster.sleep("200ms");
-      expect(heard).toHaveLength(count * count);
-      expect(Math.max(...heard.map(({ ms }) => ms))).toBeLessThan(50);
+      expect(received).toHaveLength(count * count);
+      expect(Math.max(...received.map(({ ms }) => ms))).toBeLessThan(50);
       const newcomer = cluster.createNode({ name: "newcomer" });
       await newcomer.start();
       await newcomer.join("n0");
-      heard.length = 0;
+      received.length = 0;
       await newcomer.topic<number>("t").publish(cluster.now());
       await cluster.sleep("200ms");
-      expect(heard).toHaveLength(count);
-      expect(Math.max(...heard.map(({ ms }) => ms))).toBeLessThan(50);
+      expect(received).toHaveLength(count);
+      expect(Math.max(...received.map(({ ms }) => ms))).toBeLessThan(50);
     });
   },
 );
@@ -145,14 +145,14 @@ describe("the options of a topic", () => {
     const cluster = new VirtualCluster({ seed: 4, network: { latencyMs: [1, 30] } });
     await cluster.run(async () => {
       const [publisher, ...others] = await cluster.form(["a", "b", "c", "d", "e"]);
-      const heard = new Map<string, number[]>();
+      const received = new Map<string, number[]>();
       for (const node of [publisher, ...others]) {
         for (const [topic, order] of [
           ["ordered", "sender"],
           ["free", "none"],
         ] as const) {
           const numbers: number[] = [];
-          heard.set(`${topic} ${node.name}`, numbers);
+          received.set(`${topic} ${node.name}`, numbers);
           node.topic<number>(topic, { order }).subscribe(({ value }) => numbers.push(value));
         }
       }
@@ -163,7 +163,7 @@ describe("the options of a topic", () => {
         if (number % 10 === 0) await cluster.sleep(1);
       }
       await cluster.sleep("2s");
-      for (const [name, numbers] of heard) {
+      for (const [name, numbers] of received) {
         const wanted = all.filter((number) => number % 2 === (name.startsWith("ordered") ? 0 : 1));
         expect(numbers.toSorted((x, y) => x - y)).toEqual(wanted);
         if (name.startsWith("ordered")) expect(numbers).toEqual(wanted);
@@ -174,17 +174,17 @@ describe("the options of a topic", () => {
   test.each([true, false])("a node that restarts gets earlier messages: %s", async (history) => {
     const cluster = new VirtualCluster({ seed: 2 });
     await cluster.run(async () => {
-      const heard: string[] = [];
+      const received: string[] = [];
       await cluster.form(["a", "b", "c", "d"], {}, (node) => {
         const topic = node.topic<string>("t", { history });
-        topic.subscribe(({ value }) => heard.push(`${node.name} ${value}`));
+        topic.subscribe(({ value }) => received.push(`${node.name} ${value}`));
       });
       const publisher = cluster.node("a").topic<string>("t");
       await publisher.ready();
       await publisher.publish("early");
       await cluster.sleep("3s");
-      expect(heard).toHaveLength(4);
-      heard.length = 0;
+      expect(received).toHaveLength(4);
+      received.length = 0;
       // Two at once: each could get the message from the other.
       await Promise.all([cluster.restart("c"), cluster.restart("d")]);
       await cluster.node("c").topic("t").ready();
@@ -192,7 +192,7 @@ describe("the options of a topic", () => {
       await publisher.publish("late");
       await cluster.sleep("9s");
       const again = history ? ["c early", "d early"] : [];
-      expect(heard.toSorted()).toEqual(
+      expect(received.toSorted()).toEqual(
         ["a late", "b late", ...again, "c late", "d late"].toSorted(),
       );
     });
@@ -215,7 +215,7 @@ test("a topic that is closed is silent, and frees its place", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b"]);
-    const heard = listen(cluster, [a, b], "t");
+    const received = listen(cluster, [a, b], "t");
     await a.topic("t").ready();
     const closed = b.topic<number>("t");
     const rest = closed.messages();
@@ -224,7 +224,7 @@ test("a topic that is closed is silent, and frees its place", async () => {
     await expect(closed.publish(1)).rejects.toMatchObject({ code: "ERR_STATE" });
     await a.topic<number>("t").publish(cluster.now());
     await cluster.sleep("1s");
-    expect(heard.map(({ at }) => at)).toEqual(["a"]);
+    expect(received.map(({ at }) => at)).toEqual(["a"]);
     for (let i = 0; i < 3000; i++) b.topic(`window ${i}`).close();
     expect(b.topic("t", { history: false })).not.toBe(closed);
   });
@@ -245,7 +245,7 @@ test("a subscriber that is paused does not hold up the others, and gets what it 
   const cluster = new VirtualCluster({ seed: 6 });
   await cluster.run(async () => {
     const [publisher, paused, other] = await cluster.form(["a", "b", "c", "d"]);
-    const heard = listen(cluster, [paused, other], "t");
+    const received = listen(cluster, [paused, other], "t");
     let bulk = 0;
     for (const node of [paused, other]) node.topic("bulk").subscribe(() => bulk++);
     const topic = publisher.topic<string>("bulk");
@@ -261,9 +261,9 @@ test("a subscriber that is paused does not hold up the others, and gets what it 
     expect(cluster.now() - began).toBeLessThan(3000);
     await publisher.topic<number>("t").publish(cluster.now());
     await cluster.sleep(200);
-    expect(heard.map(({ at }) => at)).toEqual(["c"]);
+    expect(received.map(({ at }) => at)).toEqual(["c"]);
     cluster.resume(paused);
-    await cluster.until(() => heard.length === 2 && bulk === 160);
+    await cluster.until(() => received.length === 2 && bulk === 160);
   });
 });
 
@@ -306,8 +306,8 @@ describe("a handler that", () => {
   });
 
   test("publishes without end is stopped, and named", async () => {
-    const heard = await twoHandlers((topic, n) => void topic.publish(n + 1));
-    expect(heard.slice(-2)).toEqual([
+    const received = await twoHandlers((topic, n) => void topic.publish(n + 1));
+    expect(received.slice(-2)).toEqual([
       10_001,
       expect.stringContaining("has triggered its own event"),
     ]);
@@ -319,10 +319,10 @@ describe("a handler that", () => {
 
   test("subscribes does not bring the message at hand to the new one", async () => {
     const again: number[] = [];
-    const heard = await twoHandlers((topic, _, off) => {
+    const received = await twoHandlers((topic, _, off) => {
       off();
       topic.subscribe(({ value }) => again.push(value));
     });
-    expect([heard, again]).toEqual([[1], []]);
+    expect([received, again]).toEqual([[1], []]);
   });
 });

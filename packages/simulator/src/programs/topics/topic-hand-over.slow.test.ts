@@ -6,11 +6,11 @@ import { way } from "../../index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 function listen(node: HearsayNode): (number | string)[] {
-  const heard: (number | string)[] = [];
-  node.topic<number>("t", { history: false }).subscribe(({ value }) => heard.push(value), {
-    onMissed: ({ count }) => heard.push(`missed ${count}`),
+  const received: (number | string)[] = [];
+  node.topic<number>("t", { history: false }).subscribe(({ value }) => received.push(value), {
+    onMissed: ({ count }) => received.push(`missed ${count}`),
   });
-  return heard;
+  return received;
 }
 
 async function publish(node: HearsayNode, values: number[]): Promise<void> {
@@ -25,13 +25,13 @@ describe.each(["close", "leave", "stop"] as const)("a publisher that ends by %s"
       const padded = a.topic("t");
       for (let i = 0; i < 30; i++) await padded.publish("x".repeat(50_000));
       await cluster.sleep("3s");
-      const heard = listen(b);
+      const received = listen(b);
       await b.topic("t").ready();
       await publish(a, [1, 2, 3]);
       await a[end]();
       await a.stop();
       await cluster.sleep("10s");
-      expect(heard).toEqual([1, 2, 3]);
+      expect(received).toEqual([1, 2, 3]);
     });
   });
 
@@ -54,14 +54,14 @@ describe.each(["close", "leave", "stop"] as const)("a publisher that ends by %s"
         await cluster.sleep("3s");
         const [gateway, behind] = pair.toSorted((x, y) => hops.get(x)! - hops.get(y)!);
         expect(hops.get(behind!)).toBe(2);
-        const heard: unknown[] = [];
-        behind!.topic("t").subscribe(({ value }) => heard.push(value));
+        const received: unknown[] = [];
+        behind!.topic("t").subscribe(({ value }) => received.push(value));
         await publish(a, [1]);
         void gateway!.topic("t").close();
         await a[end]();
         await a.stop();
         await cluster.sleep("10s");
-        expect(heard).toEqual([1]);
+        expect(received).toEqual([1]);
       });
     },
   );
@@ -75,7 +75,7 @@ describe("a new subscriber whose publisher fails before it has sent the history"
       await publish(a, [-2, -1]);
       await b.topic("other").ready();
       await cluster.sleep("3s");
-      const heard = listen(b);
+      const received = listen(b);
       await b.topic("t").ready();
       // The request for the history is on its way, and is never read.
       await publish(a, values);
@@ -85,9 +85,9 @@ describe("a new subscriber whose publisher fails before it has sent the history"
       if (isKilled) await cluster.kill(a);
       else cluster.links.cut(way(["b"], ["a"]));
       await cluster.sleep("10s");
-      const soon = [...heard];
+      const soon = [...received];
       await cluster.sleep("90s");
-      return { soon, late: heard };
+      return { soon, late: received };
     });
   }
 
@@ -111,13 +111,13 @@ test("a script that joins more members than one write of a state has, publishes 
     for (let i = 0; i < 130; i++) await cluster.launch({ name: `n${i}`, seeds: ["seed"] });
     await cluster.until(() => seed.members().length === 131);
     const subscriber = cluster.node("n129");
-    const heard = listen(subscriber);
+    const received = listen(subscriber);
     await subscriber.topic("t").ready();
     const script = await cluster.launch({ name: "script", seeds: ["seed"] });
     await publish(script, [1]);
     expect(script.members()).toHaveLength(132);
     await script.stop();
-    expect(heard).toEqual([1]);
+    expect(received).toEqual([1]);
   });
 });
 

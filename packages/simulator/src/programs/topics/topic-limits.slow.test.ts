@@ -10,11 +10,11 @@ const MANY = 17_500;
 const SHORT_LOG = { topics: { repair: { maxCount: 100 } } };
 
 function listen(node: HearsayNode, topic: string): unknown[] {
-  const heard: unknown[] = [];
-  node.topic(topic).subscribe(({ value }) => heard.push(value), {
-    onMissed: ({ count }) => heard.push(`missed ${count}`),
+  const received: unknown[] = [];
+  node.topic(topic).subscribe(({ value }) => received.push(value), {
+    onMissed: ({ count }) => received.push(`missed ${count}`),
   });
-  return heard;
+  return received;
 }
 
 async function publishOnMany(node: HearsayNode): Promise<void> {
@@ -37,7 +37,7 @@ function play(
 
 test("a partitioned subscriber that publishes on many topics gets what it has missed", () => {
   return play(async (cluster, ann, bob) => {
-    const heard = listen(bob, "room");
+    const received = listen(bob, "room");
     await bob.topic("room").ready();
     await ann.topic("room").publish(1);
     await cluster.sleep("1s");
@@ -47,7 +47,7 @@ test("a partitioned subscriber that publishes on many topics gets what it has mi
     await publishOnMany(bob);
     cluster.repair();
     await cluster.sleep("20s");
-    expect(heard).toEqual([1, "own", 2]);
+    expect(received).toEqual([1, "own", 2]);
   });
 });
 
@@ -55,7 +55,7 @@ test.each(["1s", "3m"])(
   "a subscriber that is partitioned for %s is told what its busy publisher has dropped",
   (time) => {
     return play(async (cluster, ann, bob) => {
-      const heard = listen(bob, "room");
+      const received = listen(bob, "room");
       await bob.topic("room").ready();
       await ann.topic("other").ready();
       cluster.partition([ann], [bob]);
@@ -66,7 +66,7 @@ test.each(["1s", "3m"])(
       cluster.repair();
       await cluster.sleep("2m");
       // A session that survives the partition still has the messages.
-      expect(heard).toEqual(time === "1s" ? [1, 2] : ["missed 2"]);
+      expect(received).toEqual(time === "1s" ? [1, 2] : ["missed 2"]);
     });
   },
 );
@@ -98,7 +98,7 @@ test("each of many open topics gets the messages of several publishers once", as
     const [subscriber, ...others] = await cluster.form(["s", ...names], (name) => {
       return name === "s" ? SHORT_LOG : {};
     });
-    const heard = Array.from({ length: count }, (_, i) => listen(subscriber, `t${i}`));
+    const received = Array.from({ length: count }, (_, i) => listen(subscriber, `t${i}`));
     await subscriber.topic(`t${count - 1}`).ready();
     for (const round of [0, 1]) {
       for (const [p, node] of others.entries()) {
@@ -107,6 +107,6 @@ test("each of many open topics gets the messages of several publishers once", as
       }
     }
     const expected = Array.from({ length: 2 * publishers }, (_, i) => i).join();
-    expect(new Set(heard.map((one) => one.join()))).toEqual(new Set([expected]));
+    expect(new Set(received.map((one) => one.join()))).toEqual(new Set([expected]));
   });
 }, 600_000);

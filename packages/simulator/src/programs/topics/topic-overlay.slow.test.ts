@@ -18,14 +18,14 @@ describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
     async (delivery) => {
       const cluster = new VirtualCluster();
       const [a, b] = (await cluster.form(NAMES, options)) as [HearsayNode, HearsayNode];
-      const heard: unknown[] = [];
+      const received: unknown[] = [];
       await cluster.run(async () => {
-        b.topic("t").subscribe(({ value }) => heard.push(value));
+        b.topic("t").subscribe(({ value }) => received.push(value));
         await Promise.all([a.topic("t", { delivery }).ready(), b.topic("t").ready()]);
         await a.topic("t").publish(1);
         await cluster.sleep("15s");
       });
-      expect([heard, linksOf(cluster)]).toEqual([[1], 0]);
+      expect([received, linksOf(cluster)]).toEqual([[1], 0]);
     },
   );
 
@@ -34,9 +34,9 @@ describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
     async (seed) => {
       const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 20] } });
       const [publisher, ...others] = await cluster.form(NAMES, options);
-      const heard: string[] = [];
+      const received: string[] = [];
       const listen = (node: HearsayNode): Promise<void> => {
-        node.topic("t").subscribe(({ value }) => heard.push(`${value} at ${node.name}`));
+        node.topic("t").subscribe(({ value }) => received.push(`${value} at ${node.name}`));
         return node.topic("t").ready();
       };
       await cluster.run(async () => {
@@ -45,12 +45,14 @@ describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
         const floods = (publisher as HearsayNode).topic("t", { delivery: "flood" });
         await floods.publish("first");
         await cluster.sleep("1s");
-        expect(heard.toSorted()).toEqual(others.map(({ name }) => `first at ${name}`).toSorted());
+        expect(received.toSorted()).toEqual(
+          others.map(({ name }) => `first at ${name}`).toSorted(),
+        );
         await listen(await cluster.launch({ name: "late", seeds: ["n5"], ...options }));
         await cluster.sleep("1s");
         await floods.publish("second");
         await cluster.sleep("1s");
-        expect(heard).toContain("second at late");
+        expect(received).toContain("second at late");
       });
     },
   );
@@ -60,16 +62,16 @@ test("ready() resolves behind a broken link, with a relay that has no topics", a
   const cluster = new VirtualCluster();
   const [a, b] = await cluster.form(["a", "b"]);
   await cluster.launch({ name: "c", seeds: ["a"], topics: false });
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   await cluster.run(async () => {
     await cluster.until(() => cluster.nodes.every((node) => node.members().length === 3));
     cluster.links.cut(between(["a"], ["b"]));
     const began = cluster.now();
-    b.topic("t").subscribe(({ value }) => heard.push(value));
+    b.topic("t").subscribe(({ value }) => received.push(value));
     await Promise.all([a.topic("t").ready(), b.topic("t").ready()]);
     expect(cluster.now() - began).toBeLessThan(5000);
     await a.topic("t").publish(1);
-    await cluster.until(() => heard.length === 1);
+    await cluster.until(() => received.length === 1);
   });
 });
 

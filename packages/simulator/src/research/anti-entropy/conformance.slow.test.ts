@@ -98,7 +98,7 @@ describe.each(CASES)("%s, %s", (strategy, direction) => {
     two.wallMs += 86_400;
     const { messages, bytes } = two.talk(two.a);
     // Peeling back sends the newest entries in its first payload: what differs is most likely among them.
-    const most = strategy === "peelBack" ? 1200 : 200;
-    if (strategy !== "full") expect([messages, bytes < most]).toEqual([1, true]);
+    const max = strategy === "peelBack" ? 1200 : 200;
+    if (strategy !== "full") expect([messages, bytes < max]).toEqual([1, true]);
   });
 });

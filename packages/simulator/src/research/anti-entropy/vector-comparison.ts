@@ -150,10 +150,7 @@ export class VectorComparison<V> {
   #part(theirs: ReadonlyMap<string, number>, maxBytes: number): Part<V> {
     const { table, field, vector } = this.#store;
     const ahead = [...vector].filter(([origin, time]) => time > (theirs.get(origin) ?? 0));
-    const since = ahead.reduce(
-      (least, [origin]) => Math.min(least, theirs.get(origin) ?? 0),
-      Infinity,
-    );
+    const since = ahead.reduce((min, [origin]) => Math.min(min, theirs.get(origin) ?? 0), Infinity);
     const entries: Entry<V>[] = [];
     let capacity = maxBytes - OVERHEAD_BYTES - 2 * this.#vectorBytes;
     let end = Infinity;

@@ -60,7 +60,7 @@ export class Actors {
     for (const turn of this.turns) {
       const { what, process } = turn;
       const latest = this.#latest.get(what) as Turn;
-      if (process.isOver) this.turns.delete(turn);
+      if (process.isFinished) this.turns.delete(turn);
       // The later turn has ended, because its ring has yielded.
       else if (this.#rivalled.has(turn) && !this.turns.has(latest)) this.#latest.set(what, turn);
       else if (latest !== turn && process.stalls === 0) {
@@ -78,11 +78,11 @@ export class Actors {
   /** Asks a node for its keys, and at the same moment those that had them. A paused one, too, must answer by its clock. */
   ask(process: Process, ring: Ring): void {
     for (const [key, owners] of this.#owners) {
-      if (process.isOver || !ring.isMine(key)) continue;
+      if (process.isFinished || !ring.isMine(key)) continue;
       for (const [other, its] of owners) {
         if (other === process) continue;
         const both = [other, process] as const;
-        if (other.isOver || !its.isMine(key)) owners.delete(other);
+        if (other.isFinished || !its.isMine(key)) owners.delete(other);
         else this.#offend("lease", `two own ${key}: ${other.name} and ${process.name}`, both);
       }
       owners.set(process, ring);
@@ -91,7 +91,7 @@ export class Actors {
 
   ownersOf(key: string): number {
     const owners = [...(this.#owners.get(key) ?? [])];
-    return owners.filter(([process, ring]) => !process.isOver && ring.isMine(key)).length;
+    return owners.filter(([process, ring]) => !process.isFinished && ring.isMine(key)).length;
   }
 
   tick(tick: number, name: string): void {

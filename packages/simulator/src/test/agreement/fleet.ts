@@ -14,7 +14,7 @@ export interface Process extends Counted {
   readonly node: HearsayNode;
   readonly platform: VirtualPlatform;
   isEnding: boolean;
-  isOver: boolean;
+  isFinished: boolean;
   isWorker: boolean;
   /** From the command `reopen` until the rings of the job and of the locks are open again. */
   isReopening: boolean;
@@ -146,7 +146,7 @@ export class Fleet {
     const { hasDisks, policy } = this.#setup;
     const isVolatile = !hasDisks || policy === "all" || policy === "arbiter";
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
-    const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
+    const states = { isEnding: false, isFinished: false, isWorker: true, stalls: 0, isSlow: false };
     const process = { name: node.name, node, platform, memory, isReopening: false, ...states };
     this.#memories.set(node.name, process.memory);
     this.running.set(node.name, process);
@@ -270,8 +270,8 @@ export class Fleet {
   }
 
   #bury(process: Process, isCrash: boolean): void {
-    if (process.isOver) return;
-    process.isOver = process.isEnding = true;
+    if (process.isFinished) return;
+    process.isFinished = process.isEnding = true;
     process.memory.isLost ||= process.memory.isVolatile;
     this.running.delete(process.node.name);
     this.#dependencies.exited(process, isCrash);

@@ -41,9 +41,9 @@ export interface Setup {
 
 const DRAWN = ["majority", "majority", "arbiter", ...POLICIES] as const;
 
-export function setupOf(seed: number, [fewest, most]: readonly [number, number]): Setup {
+export function setupOf(seed: number, [fewest, max]: readonly [number, number]): Setup {
   const rng = new Sfc32(seed, 28);
-  const nodes = fewest + Math.min(rng.below(most - fewest + 1), rng.below(most - fewest + 3));
+  const nodes = fewest + Math.min(rng.below(max - fewest + 1), rng.below(max - fewest + 3));
   const isListed = seed % (2 * DRAWN.length) === DRAWN.lastIndexOf("majority");
   const policy = isListed ? "listed-majority" : (DRAWN[seed % DRAWN.length] as Setup["policy"]);
   // A deployment runs one node more for a while.

@@ -116,7 +116,7 @@ function tokensOf(calls: readonly Call[], f: Call["f"]): string[] {
 async function runJob(process: Process, { signal, token }: SingleRun, place: Workplace) {
   const actors = place.actorsOf("job");
   const turn = { what: "the job", process, token, beganMs: place.fleet.cluster.now() };
-  if (process.isOver) return;
+  if (process.isFinished) return;
   actors.begin(turn);
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
   await windDown(process, token);
@@ -125,7 +125,8 @@ async function runJob(process: Process, { signal, token }: SingleRun, place: Wor
 
 async function windDown(process: Process, token: number): Promise<void> {
   // A pause has used up that time.
-  if (!process.isOver && process.stalls === 0) await process.platform.sleep(token % WIND_DOWN_MS);
+  if (!process.isFinished && process.stalls === 0)
+    await process.platform.sleep(token % WIND_DOWN_MS);
 }
 
 /** All nodes ask for the same ticks, each a little late. */
@@ -165,7 +166,7 @@ async function takeLock(
   const key = platform.random() < 0.8 ? "lock-a" : "lock-b";
   const calledMs = cluster.now();
   const hold = async ({ signal, token }: SingleRun): Promise<void> => {
-    if (process.isOver) return;
+    if (process.isFinished) return;
     const call = { key, process: node.name, value: token, seen: null };
     calls.push({ ...call, f: "acquire", calledMs, returnedMs: cluster.now() });
     let release: Call | undefined;
@@ -226,7 +227,7 @@ async function change(process: Process, place: Workplace, f: Call["f"], key: str
   } catch (error) {
     expectRefusal(error);
     const isRefused = (error as { mayHaveRun?: boolean }).mayHaveRun === false;
-    if (isRefused && !process.isOver) calls.splice(calls.indexOf(call), 1);
+    if (isRefused && !process.isFinished) calls.splice(calls.indexOf(call), 1);
   }
 }
 

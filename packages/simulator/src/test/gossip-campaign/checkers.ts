@@ -253,7 +253,7 @@ function unreported(history: GossipHistory, run: Run, owed: Publication[]): Map<
     for (const origin of new Set(missing.map(({ publisher }) => publisher.name))) {
       const own = missing.filter(({ publisher }) => publisher.name === origin);
       const count = reportedCount(run, topic, origin);
-      if (count >= (isGossip ? leastCount(history, run, own) : own.length)) continue;
+      if (count >= (isGossip ? minCount(history, run, own) : own.length)) continue;
       violations.set(
         origin,
         `${nameOf(run)} lacks ${listOf(own)} of ${origin}, and reported ${count}`,
@@ -264,7 +264,7 @@ function unreported(history: GossipHistory, run: Run, owed: Publication[]): Map<
 }
 
 /** In a gap that spans its start, a run cannot tell how many messages preceded the start. */
-function leastCount({ accepted }: GossipHistory, run: Run, missing: Publication[]): number {
+function minCount({ accepted }: GossipHistory, run: Run, missing: Publication[]): number {
   const received = receivedBy(run);
   let count = 0;
   for (const publisher of new Set(missing.map((message) => message.publisher))) {

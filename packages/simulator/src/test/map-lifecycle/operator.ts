@@ -16,7 +16,7 @@ import type { LifecyclePlan, LifecycleStep, WriteVerb } from "./plan.ts";
 /** The manual: a leader that stops answering is replaced within about 6 s. */
 const FAILOVER_MS = 7000;
 /** Longer than every timeout of a call, and than the detection of a crash. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 /** Enough to report a wrong clock, and to agree on a corrected time. */
 const CLOCKS_MS = 25_000;
 const POLL_MS = 250;
@@ -347,7 +347,7 @@ class Operator {
 
   /** The checkers report what a wait that times out has left undone. */
   async #wait(isDone: () => boolean): Promise<void> {
-    for (let ms = 0; ms < PATIENCE_MS && !isDone(); ms += POLL_MS)
+    for (let ms = 0; ms < TIMEOUT_MS && !isDone(); ms += POLL_MS)
       await this.#cluster.sleep(POLL_MS);
   }
 }

@@ -31,11 +31,11 @@ import type { StreamSlots } from "../../server/stream-slots.ts";
 export type JobNode = Pick<HearsayNode, "jobs" | "single" | "lock">;
 
 /** A query parameter for a duration in ms, of at most one day. */
-export function msParameter(description: string, least: 0 | 1 = 1) {
-  const rule = `milliseconds, ${least} to 86400000`;
+export function msParameter(description: string, min: 0 | 1 = 1) {
+  const rule = `milliseconds, ${min} to 86400000`;
   return z
     .string()
-    .regex(least === 0 ? /^(?:0|[1-9]\d*)$/u : /^[1-9]\d*$/u, rule)
+    .regex(min === 0 ? /^(?:0|[1-9]\d*)$/u : /^[1-9]\d*$/u, rule)
     .refine((text) => Number(text) <= 86_400_000, rule)
     .optional()
     .describe(description);

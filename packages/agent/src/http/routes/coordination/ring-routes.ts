@@ -133,6 +133,6 @@ export function ringJson({ name, policy, coordinator, voters, halt }: RingView):
   };
 }
 
-function ownersJson(ring: Ring, key: string, most: number): OwnersJson {
-  return { key, owner: ring.owner(key), owners: ring.owners(key, most), isMine: ring.isMine(key) };
+function ownersJson(ring: Ring, key: string, max: number): OwnersJson {
+  return { key, owner: ring.owner(key), owners: ring.owners(key, max), isMine: ring.isMine(key) };
 }

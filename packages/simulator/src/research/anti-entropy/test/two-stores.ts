@@ -80,8 +80,8 @@ export class TwoStores {
     side.store.delete(key, this.wallMs, this.rng);
   }
 
-  /** One conversation, from its beginning to its end, or to `most` messages. */
-  talk(from: Side = this.a, most = 10_000): Talked {
+  /** One conversation, from its beginning to its end, or to `max` messages. */
+  talk(from: Side = this.a, max = 10_000): Talked {
     const sizes: number[] = [];
     const to = from === this.a ? this.b : this.a;
     converse(from.comparison, to.comparison, {
@@ -89,7 +89,7 @@ export class TwoStores {
       wallMs: this.wallMs,
       maxBytes: this.maxBytes,
       packetBytes: this.packetBytes,
-      maxSteps: most,
+      maxSteps: max,
       onWords: ({ length }) => sizes.push(length),
       drop: (reason) => this.drops.push(reason),
     });

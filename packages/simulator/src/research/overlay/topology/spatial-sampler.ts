@@ -124,8 +124,8 @@ export function spatialWeights(
 
 function distanceWeights(sorted: readonly Site[], exponent: number): number[] {
   // A distance of 0 is treated as the smallest positive distance, so that no weight is infinite.
-  const least = sorted.find(({ distance }) => distance > 0)?.distance ?? 1;
-  return sorted.map(({ distance }) => exp(-exponent * ln(Math.max(distance, least) / least)));
+  const min = sorted.find(({ distance }) => distance > 0)?.distance ?? 1;
+  return sorted.map(({ distance }) => exp(-exponent * ln(Math.max(distance, min) / min)));
 }
 
 function rankWeights(sorted: readonly Site[], exponent: number): number[] {

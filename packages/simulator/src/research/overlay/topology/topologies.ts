@@ -188,9 +188,9 @@ class Links {
   }
 }
 
-function checkCount(option: string, value: number, least: number): void {
-  if (!Number.isInteger(value) || value < least || value > MAX_NODES) {
-    throw optionError(option, `a whole number in ${least}..${MAX_NODES}`, value);
+function checkCount(option: string, value: number, min: number): void {
+  if (!Number.isInteger(value) || value < min || value > MAX_NODES) {
+    throw optionError(option, `a whole number in ${min}..${MAX_NODES}`, value);
   }
 }
 
