@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig, mergeConfig } from "vitest/config";
 import type { TestProjectInlineConfiguration } from "vitest/config";
+import { NIGHT_ONLY } from "./checks/gate/night-only.mjs";
 import { isNightly, PATIENCE_MS, sized } from "./scripts/gate.mjs";
 import { networkPool } from "./scripts/network-pool.mjs";
 
@@ -39,7 +40,7 @@ const SLOW = "**/*.slow.test.ts";
 const NIGHTLY = "**/*.nightly.test.ts";
 
 const NOT_SOURCES = [...configDefaults.exclude, "**/dist/**"];
-const exclude = [...NOT_SOURCES, NIGHTLY];
+const exclude = [...NOT_SOURCES, NIGHTLY, ...(process.env["GATE_OMITS"] ? NIGHT_ONLY : [])];
 
 /** Quick tests that use real sockets, or wait in real time for a process. */
 const SOCKETS = [

@@ -41,6 +41,9 @@ function runAll() {
   if (values.nightly) {
     // With this setting, `hasTurn` in gate.mjs selects only one group of the longest cases.
     process.env["HEARSAY_TURNS"] ||= "one";
+  } else {
+    // With this setting, vitest.config.ts omits the files of night-only.mjs.
+    process.env["GATE_OMITS"] = "true";
   }
   return runStages(stages, passed);
 }

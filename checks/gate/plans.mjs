@@ -34,6 +34,7 @@ const CHECKS = [
   alone(steps.quick),
   alone(steps.slow),
   ...steps.realTime.map(alone),
+  onAllCores("the manual", steps.manual),
 ];
 
 /** @type {readonly Stage[]} */

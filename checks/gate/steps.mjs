@@ -78,14 +78,18 @@ export const realTime = [
   tests("interop tests", "interop", "drivers"),
   tests("busy tests in real time", "interop-busy"),
   inOwnNetwork(check("promises", "checks/promises/check.mjs")),
-  inOwnNetwork(check("guides", "checks/packages/guides.mjs")),
-  inOwnNetwork(check("examples", "checks/packages/examples.mjs")),
-  check("frameworks", "checks/packages/frameworks/check.mjs"),
   check("ways to install", "checks/packages/installs/ways.mjs"),
 ];
 
+/** The programs of the manual. The guides mostly wait, so both steps can share two cores. */
+export const manual = [
+  check("guides", "checks/packages/guides.mjs"),
+  check("examples", "checks/packages/examples.mjs"),
+].map(inOwnNetwork);
+
 export const nightOnly = [
   tests("nightly tests", "nightly"),
+  check("frameworks", "checks/packages/frameworks/check.mjs"),
   check("installs", "checks/packages/installs/check.mjs"),
   check("agent installs", "checks/packages/installs/agent.mjs"),
   check("release", "checks/packages/installs/release.mjs"),

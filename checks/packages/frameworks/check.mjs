@@ -6,7 +6,7 @@
  * status 0. The check needs a build.
  *
  * Usage: `node checks/packages/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without
- * arguments, it runs the sample that the gate uses. `--latest` ignores the lock files and installs
+ * arguments, it runs one program as a sample. `--latest` ignores the lock files and installs
  * the latest releases. The nightly runs rotate through all sets, with and without `--latest`.
  * @module
  */
@@ -37,9 +37,9 @@ function chosen(names) {
   return some.length > 0 ? some : names;
 }
 
-/** With this set, every nightly run executes all programs, and the gate executes one program. */
+/** With this set, every nightly run executes all programs. */
 const MAIN_SET = "newest";
-const GATE_PROGRAM = "socket.io";
+const SAMPLE_PROGRAM = "socket.io";
 
 /**
  * @param {string} set
@@ -94,7 +94,7 @@ const isAsked = asked.length > 0;
 const isLatestOnly = asked.includes("--latest");
 const assertions = new Assertions();
 for (const [i, set] of chosen(SETS).entries()) {
-  const programs = isAsked || isNightly ? chosen(PROGRAMS) : [GATE_PROGRAM];
+  const programs = isAsked || isNightly ? chosen(PROGRAMS) : [SAMPLE_PROGRAM];
   const runsLocked = isAsked ? !isLatestOnly : set === MAIN_SET || hasTurn(SETS.length + i);
   if (runsLocked) await runPrograms(set, programs);
   if (!isLatestOnly && !hasTurn(i)) continue;

@@ -1,6 +1,5 @@
 /** The accuracy that the manual states for the aggregates of both kinds of node. */
 import { describe, expect, test } from "vitest";
-import { sized } from "../../../../../scripts/gate.mjs";
 import { simulated } from "../../test/gossip-maps.ts";
 import type { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -9,13 +8,11 @@ const NODES = 20;
 const MEAN = (NODES - 1) / 2;
 const DEVIATION = Math.sqrt((NODES * NODES - 1) / 12);
 
-const KINDS = [
+describe.each([
   { kind: "createNode", epochMs: 4000 },
   { kind: "plumtree", epochMs: 6000 },
   { kind: "pushpull", epochMs: 6000 },
-] as const;
-
-describe.each(KINDS.slice(0, sized(2, 3)))("$kind", ({ kind, epochMs }) => {
+] as const)("$kind", ({ kind, epochMs }) => {
   /** Starts the nodes, and collects the absolute errors of all results after the first 20 s. */
   async function form(cluster: VirtualCluster) {
     const errors: { mean: number; count: number }[] = [];

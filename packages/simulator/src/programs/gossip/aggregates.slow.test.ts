@@ -76,7 +76,7 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
   );
 });
 
-test.for(sized([1, 6], [1, 2, 3, 4, 5, 6]))(
+test.for([1, 2, 3, 4, 5, 6])(
   "without UDP and zones, the first result is accurate (seed %i)",
   (seed) =>
     simulated(

@@ -1,0 +1,38 @@
+/**
+ * The test files that the gate omits to save time. The nightly run has them all, and they also run
+ * when a command names them or `check:changed` selects them.
+ * @module
+ */
+
+/** Deployments and pages under other tools, which spend minutes waiting for those tools. */
+const WITH_TOOLS = [
+  "chat-on-kubernetes",
+  "chat-with-dns",
+  "dashboard",
+  "demo-page",
+  "deploy-pm2",
+  "deploy-processes",
+  "logins-under-pm2",
+  "maelstrom",
+  "playground",
+  "queue",
+  "reloads",
+].map((name) => `interop/${name}.test.ts`);
+
+/** Simulations that measure traffic, accuracy or speed in larger clusters. */
+const MEASUREMENTS = [
+  "aggregates/accuracy",
+  "gossip/aggregates",
+  "gossip/links",
+  "gossip/map-traffic",
+  "gossip/maps-at-scale",
+  "gossip/zones",
+  "maps/map-scale",
+  "messaging/many-callers",
+].map((name) => `packages/simulator/src/programs/${name}.slow.test.ts`);
+
+/** Trials of the large benchmarks at a small size. */
+const BENCHMARKS = ["hundreds", "thousand"].map((name) => `checks/packages/${name}.slow.test.ts`);
+
+/** @type {readonly string[]} */
+export const NIGHT_ONLY = [...WITH_TOOLS, ...MEASUREMENTS, ...BENCHMARKS];
