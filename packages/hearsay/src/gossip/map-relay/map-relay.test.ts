@@ -229,7 +229,7 @@ test("the messages keep their prefixes", () => {
     prefix,
   ]);
   const kinds = {
-    talk: 1,
+    comparison: 1,
     news: 2,
     offer: 3,
     confirmed: 4,

@@ -17,7 +17,13 @@ function granted(takesMs: number) {
     claim: vi.fn<Group["claim"]>(() => ({ release: () => log.push("release") }) as never),
   };
   const host = { trouble: () => log.push("trouble") };
-  const locks = new Locks({ clock, host, groups: {}, find() {}, lend: () => ({ group }) } as never);
+  const locks = new Locks({
+    clock,
+    host,
+    groups: {},
+    find() {},
+    acquire: () => ({ group }),
+  } as never);
   const runs: SingleRun[] = [];
   const hold = (run: SingleRun): Promise<void> => {
     runs.push(run);
