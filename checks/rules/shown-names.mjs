@@ -45,7 +45,7 @@ export function checkShown(docs, entryPoints) {
   const shown = shownIn(docs, entryPoints);
   const exported = new Set(entryPoints.flatMap(declarationsOf));
   const needed = new Set(
-    shown.flatMap((one) => [...one.tree.shownWith(declarationsOf(one), exported)]),
+    shown.flatMap((one) => Array.from(one.tree.shownWith(declarationsOf(one), exported))),
   );
   return entryPoints.flatMap(({ source, names }) =>
     names

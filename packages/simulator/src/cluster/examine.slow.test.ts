@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { Cluster } from "./cluster.ts";
 import type { ClusterWorldOptions } from "./cluster.ts";
-import { diagnoseCluster } from "./examine.ts";
+import { diagnoseCluster } from "../test/examine.ts";
 import { around, between, way } from "../network/place.ts";
 import { Secrets } from "../secrets/secrets.ts";
 import { topicTenants } from "../hosted/topic-tenants.ts";

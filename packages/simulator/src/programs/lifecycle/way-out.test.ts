@@ -390,18 +390,15 @@ test("leave gives a handler ten seconds, and it may answer until the node stops"
     expect(await answer).toBe("done");
   }));
 
-test.each(["none", "sender"] as const)(
-  "a topic of order %s that was closed has handed on all publications, also those that waited for a link",
-  (order) =>
-    withTrio(async ({ cluster, a, b }) => {
-      const received: unknown[] = [];
-      b.topic("news", { order }).subscribe(({ value }) => received.push(value));
-      const news = a.topic("news", { order });
-      const numbers = Array.from({ length: 200 }, (_, i) => i);
-      for (const i of numbers) void news.publish(i);
-      await news.close();
-      await cluster.kill(a);
-      await cluster.sleep("3s");
-      expect(received).toEqual(numbers);
-    }),
-);
+test("a closed topic has flushed all publications, also those that waited for a link", () =>
+  withTrio(async ({ cluster, a, b }) => {
+    const received: unknown[] = [];
+    b.topic("news").subscribe(({ value }) => received.push(value));
+    const news = a.topic("news");
+    const numbers = Array.from({ length: 200 }, (_, i) => i);
+    for (const i of numbers) void news.publish(i);
+    await news.close();
+    await cluster.kill(a);
+    await cluster.sleep("3s");
+    expect(received).toEqual(numbers);
+  }));

@@ -127,8 +127,8 @@ describe("a subscriber behind a partition", () => {
     expect(tookMs).toBeLessThan(500);
   });
 
-  test.each(["none", "sender"] as const)("is told of the rest, with order %s", async (order) => {
-    const { values, missed } = await behind(20_000, (i) => i, { order });
+  test("is told of the rest", async () => {
+    const { values, missed } = await behind(20_000, (i) => i, {});
     expect(values.length).toBeGreaterThanOrEqual(16_384);
     expect(values).toEqual(upTo(20_000).slice(missed));
   });

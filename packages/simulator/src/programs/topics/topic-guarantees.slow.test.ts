@@ -141,32 +141,28 @@ test.each([3, 5, 20])(
 );
 
 describe("the options of a topic", () => {
-  test("order holds back messages of that topic alone", async () => {
+  test("two topics of one publisher each arrive in order", async () => {
     const cluster = new VirtualCluster({ seed: 4, network: { latencyMs: [1, 30] } });
     await cluster.run(async () => {
       const [publisher, ...others] = await cluster.form(["a", "b", "c", "d", "e"]);
       const received = new Map<string, number[]>();
       for (const node of [publisher, ...others]) {
-        for (const [topic, order] of [
-          ["ordered", "sender"],
-          ["free", "none"],
-        ] as const) {
+        for (const topic of ["even", "odd"]) {
           const numbers: number[] = [];
           received.set(`${topic} ${node.name}`, numbers);
-          node.topic<number>(topic, { order }).subscribe(({ value }) => numbers.push(value));
+          node.topic<number>(topic).subscribe(({ value }) => numbers.push(value));
         }
       }
-      await publisher.topic("ordered").ready();
+      await publisher.topic("even").ready();
       const all = Array.from({ length: 60 }, (_, i) => i);
       for (const number of all) {
-        void publisher.topic<number>(number % 2 === 0 ? "ordered" : "free").publish(number);
+        void publisher.topic<number>(number % 2 === 0 ? "even" : "odd").publish(number);
         if (number % 10 === 0) await cluster.sleep(1);
       }
       await cluster.sleep("2s");
       for (const [name, numbers] of received) {
-        const wanted = all.filter((number) => number % 2 === (name.startsWith("ordered") ? 0 : 1));
-        expect(numbers.toSorted((x, y) => x - y)).toEqual(wanted);
-        if (name.startsWith("ordered")) expect(numbers).toEqual(wanted);
+        const wanted = all.filter((number) => number % 2 === (name.startsWith("even") ? 0 : 1));
+        expect(numbers).toEqual(wanted);
       }
     });
   });
@@ -206,7 +202,7 @@ describe("the options of a topic", () => {
     expect(() => node.topic("t", { history: false })).toThrow(
       /t is already open with a different history/,
     );
-    expect(() => node.topic("u", { oder: "none" } as object)).toThrow(/did you mean order/);
+    expect(() => node.topic("u", { histroy: false } as object)).toThrow(/did you mean history/);
     expect(() => node.topic("u", { askAfterMs: 0 })).toThrow(/askAfterMs/);
   });
 });

@@ -6,7 +6,7 @@
 import { diagnose, reportOf } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import type { Finding } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import type { PathTried } from "../../../hearsay/src/gossip/swim/index.ts";
-import type { Cluster } from "./cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 
 /** The time allowed for the path tests. It is longer than a test takes with any preset. */
 const TRIALS_MS = 15_000;
