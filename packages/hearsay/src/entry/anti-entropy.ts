@@ -22,7 +22,7 @@ export type {
   ConversationOptions,
   DigestStore,
   Direction,
-  SearchGap,
+  IncompleteReason,
   Store,
   StoreCopies,
   StoreMaker,

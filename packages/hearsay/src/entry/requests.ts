@@ -8,7 +8,7 @@ import "../cluster/requests/api/protocol-table.ts";
 export { Requests } from "../cluster/requests/protocol/index.ts";
 export type {
   EncodedValue,
-  KeyLine,
+  KeyPreference,
   RequestCommand,
   RequestFailed,
   RequestRoute,

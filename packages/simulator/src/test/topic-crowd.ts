@@ -50,7 +50,7 @@ export class TopicCrowd implements TopicStage {
         const epoch = ++this.#epoch;
         const tree = new Plumtree({ name, epoch, overlay, config: CONFIG, peers, kept });
         const repaired = new Repaired(tree, { sampler: links.neighbours, overlay });
-        const hasLink = (): boolean => links.neighbours.size > 0 && repaired.isGreeted;
+        const hasLink = (): boolean => links.neighbours.size > 0 && repaired.knowsOwnSequence;
         this.#programs.set(self, { topics: new Map(), queue: [], hasLink });
         return [links as Tenant, repaired as Tenant];
       },

@@ -186,8 +186,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
    * The stores that have maintenance work left, in the order in which they are served. One step of
    * one store runs per millisecond.
    */
-  private readonly tending = new LazySet<string>();
-  private tendAt: Instant = NEVER;
+  private readonly maintaining = new LazySet<string>();
+  private maintainAt: Instant = NEVER;
   /** The wall-clock time at which the host's monotonic clock was 0. */
   private wallOrigin: number | undefined = undefined;
   /** @internal */
@@ -247,7 +247,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   get deadline(): Instant {
     const usual = earlier(earlier(this.roundAt, this.searches.deadline), this.changes.deadline);
     const handOvers = earlier(this.handOvers.deadline, this.handOverAnswers.deadline);
-    return earlier(earlier(usual, handOvers), earlier(this.tendAt, this.throttled.deadline));
+    return earlier(earlier(usual, handOvers), earlier(this.maintainAt, this.throttled.deadline));
   }
 
   handle(
@@ -307,7 +307,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   #onTimeout(context: InputContext): void {
     const { now } = context;
     if (now >= this.roundAt) this.#round(context);
-    if (now >= this.tendAt) this.#maintainNext(context);
+    if (now >= this.maintainAt) this.#maintainNext(context);
     if (now >= this.throttled.deadline) this.throttled.step(context);
     this.searches.timeout(context);
     this.handOvers.timeout(context);
@@ -653,14 +653,14 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   /** Runs a store's periodic maintenance, such as removing old tombstones. */
   #maintain(name: string, context: InputContext): void {
     const store = this.store(name);
-    store?.tend?.(this.#turn(name, context));
-    this.tending.delete(name);
-    if (store?.isTending === true) this.tending.add(name);
-    this.tendAt = this.tending.size > 0 ? later(context.now, 1) : NEVER;
+    store?.maintain?.(this.#turn(name, context));
+    this.maintaining.delete(name);
+    if (store?.isMaintaining === true) this.maintaining.add(name);
+    this.maintainAt = this.maintaining.size > 0 ? later(context.now, 1) : NEVER;
   }
 
   #maintainNext(context: InputContext): void {
-    const [name = ""] = this.tending;
+    const [name = ""] = this.maintaining;
     this.#maintain(name, context);
   }
 

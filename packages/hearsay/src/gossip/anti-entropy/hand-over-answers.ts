@@ -157,7 +157,7 @@ export class HandOverAnswers {
     if (hasPulled && !succession.isPulling(name)) return "complete";
     // A new replica needs the pull even if its rows are equal, because the pull also transfers the
     // record of which tombstones have been removed.
-    if (search?.isOn() === true) return "searching";
+    if (search?.isActive() === true) return "searching";
     return isEqual && summary?.isDue() !== true ? "complete" : "comparing";
   }
 
@@ -168,7 +168,7 @@ export class HandOverAnswers {
   #succeed(store: string, peer: PeerId, context: InputContext): void {
     const { search, succession } = this.#parts.stores.find(store).comparison;
     succession?.unreplicated.accept(context.now);
-    if (search?.isOn() === true) this.#parts.compare([store], peer, context, true);
+    if (search?.isActive() === true) this.#parts.compare([store], peer, context, true);
   }
 
   /**

@@ -24,7 +24,7 @@ export type {
   StoreCopies,
   StoreMaker,
   StoreOffering,
-  SearchGap,
+  IncompleteReason,
   StoreSearch,
   StoreSpec,
   StoreSuccession,

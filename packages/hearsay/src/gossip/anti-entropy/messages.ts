@@ -110,7 +110,7 @@ export interface SyncRequest extends Message {
    */
   readonly isChosen: boolean;
   /**
-   * If `isChosen` is set, the `SearchGap` with which the receiver's search ends. It is empty if
+   * If `isChosen` is set, the `IncompleteReason` with which the receiver's search ends. It is empty if
    * there is no such reason.
    */
   readonly gap: string;
@@ -136,7 +136,7 @@ export interface SyncResponse extends Message {
    */
   readonly rows: number;
   /**
-   * A `SearchGap`, or an empty string. In the state `complete`, it says why the sender's contents
+   * A `IncompleteReason`, or an empty string. In the state `complete`, it says why the sender's contents
    * may be incomplete. In other states, it reports what the sender has observed so far, such as a
    * lost replica.
    */

@@ -15,7 +15,7 @@
  * multicasts pass through relays that do not know all members yet. Only a response from every
  * member proves that no member has the contents, so the root waits until a silent member responds
  * or is declared dead. A member that has a snapshot of the store opens the store before it
- * responds. An unreadable snapshot is reported to every searching node as a `SearchGap`. A new
+ * responds. An unreadable snapshot is reported to every searching node as a `IncompleteReason`. A new
  * member does not learn about suspected members, so a member that suspects a replica gives no final
  * response until the suspicion ends. An overloaded node may declare a live member dead, so it does
  * not end its search until it has recovered.
@@ -37,7 +37,7 @@ import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { SyncRequest, SyncResponse } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
-import type { SearchGap, StoreSearch } from "./store.ts";
+import type { IncompleteReason, StoreSearch } from "./store.ts";
 
 /**
  * A member's response to a sync request. A replica that is `full` is used as the source only if no
@@ -68,7 +68,7 @@ const SHOWN_STATE = {
 /**
  * An observation that suggests that the contents may be incomplete. `lost` means that a node that
  * may have had rows is gone. `silent` means that a member was declared dead before it responded.
- * See `SearchGap` for the other values.
+ * See `IncompleteReason` for the other values.
  */
 type Evidence = "lost" | "silent" | "unread" | "unreached";
 
@@ -90,7 +90,7 @@ interface SearchState {
    */
   readonly evidence: Set<Evidence>;
   /** The reason why the replica that this node copies may be incomplete. */
-  sourceIncompleteness: SearchGap | undefined;
+  sourceIncompleteness: IncompleteReason | undefined;
   /** The replica with the most writes, if no replica is complete. */
   chosen: PeerId;
   /** The highest row count that a complete replica has reported. */
@@ -216,7 +216,7 @@ export class Searches {
   }
 
   opened(store: string): void {
-    if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
+    if (!this.has(store) && this.#searchOf(store)?.isActive() === true) {
       this.states.set(store, newSearchState(store));
     }
   }
@@ -258,7 +258,7 @@ export class Searches {
     const state = this.states.get(store);
     const search = this.#searchOf(store);
     if (state === undefined || search === undefined) return;
-    if (search.isOn()) return this.#conclude(state, search, context);
+    if (search.isActive()) return this.#conclude(state, search, context);
     this.#end(state, state.sourceIncompleteness, context);
   }
 
@@ -298,7 +298,7 @@ export class Searches {
     const answer: Answer = { state: isFull ? "full" : said, rows };
     if (isFull || (said !== "complete" && gap === "lost")) state.evidence.add("lost");
     if (said === "searching" && gap === "unread") state.evidence.add("unread");
-    // Inherit the replica's `SearchGap` only if this node has evidence of its own, or has had to
+    // Inherit the replica's `IncompleteReason` only if this node has evidence of its own, or has had to
     // wait. For a node that starts later, the replica's copy is all the data that the cluster has.
     const before = state.answers.get(peer)?.state;
     const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
@@ -395,7 +395,7 @@ export class Searches {
     const waitMs = Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest);
     this.due.set(store, later(now, waitMs));
     state.hasCompared = false;
-    if (!search.isOn()) return this.review(store, context);
+    if (!search.isActive()) return this.review(store, context);
     if (search.isFull()) return this.#end(state, "full", context);
     const isReceiving = search.isReceiving(now);
     if (isReceiving && (now < this.busyUntil || !search.isStalled(now))) {
@@ -509,16 +509,16 @@ export class Searches {
     this.#send(richest, request, context, state.tries % THOROUGH_EVERY === 0);
   }
 
-  #end(state: SearchState, feared: SearchGap | undefined, context: InputContext): void {
+  #end(state: SearchState, feared: IncompleteReason | undefined, context: InputContext): void {
     const { store } = state;
     this.closed(store);
     this.#parts.lost.setOrphaned(store, false, context.now);
     const search = this.#searchOf(store) as StoreSearch;
     const gap = feared === "lost" && search.hasInherited() ? undefined : feared;
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
-    if (search.isOn() || gap !== undefined)
+    if (search.isActive() || gap !== undefined)
       search.end(this.#parts.turn(store, context), lostRows, gap);
-    if (search.isOn()) {
+    if (search.isActive()) {
       this.states.set(store, {
         ...newSearchState(store),
         phase: "loading",
@@ -619,12 +619,12 @@ function isOpeningSnapshot({ answers }: SearchState, peer: PeerId): boolean {
  * snapshot, also the writes that the snapshot has seen but no longer contains.
  */
 function writesOf(search: StoreSearch | undefined): number {
-  const rank = search?.isOn() === true && search.hasInherited() ? INHERITED_RANK : 0;
+  const rank = search?.isActive() === true && search.hasInherited() ? INHERITED_RANK : 0;
   return (search?.rows() ?? 0) + (search?.history() ?? 0) + rank;
 }
 
-/** Returns the `SearchGap` that a copy inherits from a source that has reported `gap`. */
-function inherited(gap: string): SearchGap | undefined {
+/** Returns the `IncompleteReason` that a copy inherits from a source that has reported `gap`. */
+function inherited(gap: string): IncompleteReason | undefined {
   if (gap === "") return undefined;
   return gap === "unreached" || gap === "unread" ? gap : "lost";
 }
@@ -651,7 +651,7 @@ function noteLoss(state: SearchState, peer: PeerId): void {
  * Returns the reason why the contents may be incomplete. A loss takes precedence over other
  * evidence. Otherwise, the first observation is used.
  */
-function suspectedIncompleteness({ evidence }: SearchState): SearchGap | undefined {
+function suspectedIncompleteness({ evidence }: SearchState): IncompleteReason | undefined {
   const [first] = evidence;
   return evidence.has("lost") || first === "silent" ? "lost" : first;
 }
@@ -660,7 +660,7 @@ function suspectedIncompleteness({ evidence }: SearchState): SearchGap | undefin
  * Returns the reason why the contents may be incomplete, for a search that ends without a complete
  * replica.
  */
-function incompletenessOf(state: SearchState, search: StoreSearch): SearchGap | undefined {
+function incompletenessOf(state: SearchState, search: StoreSearch): IncompleteReason | undefined {
   return state.mostRows > search.rows() ? "lost" : suspectedIncompleteness(state);
 }
 

@@ -94,12 +94,12 @@ export interface Store {
   /** Called when the machine has removed the store. */
   close?(): void;
   /** Does a bounded amount of periodic work before comparisons, such as removing old data. */
-  tend?(turn: StoreTurn): void;
+  maintain?(turn: StoreTurn): void;
   /**
-   * Whether `tend` has maintenance work left. If so, `tend` is called again after a millisecond.
+   * Whether `maintain` has maintenance work left. If so, `maintain` is called again after a millisecond.
    * @internal
    */
-  readonly isTending?: boolean;
+  readonly isMaintaining?: boolean;
   /**
    * Reports activity on a stream that carries a comparison. `isOpen` means that such a stream is
    * still open, and `hasCome` means that part of a message has arrived on the stream.
@@ -203,14 +203,14 @@ export interface StoreSummary {
  * - `unreached`: the node has not reached some seeds or listed instances.
  * - `unread`: a member could not read its snapshot.
  */
-export type SearchGap = "full" | "lost" | "unreached" | "unread";
+export type IncompleteReason = "full" | "lost" | "unreached" | "unread";
 
 /**
  * The initial sync of a store: after it is opened, the store searches other nodes for its contents.
  */
 export interface StoreSearch {
   /** Whether the store is still searching for its contents. */
-  isOn(): boolean;
+  isActive(): boolean;
   /** Whether the store has received everything that another replica had. */
   isFound(): boolean;
   /** Whether contents are being transferred to this node. */
@@ -242,9 +242,9 @@ export interface StoreSearch {
    * number of additional rows that a departed replica had. If there is a `gap`, the method is
    * called even after a comparison has already ended the search.
    */
-  end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
+  end(turn: StoreTurn, lostRows?: number, gap?: IncompleteReason): void;
   /** Returns the reason why the contents may be incomplete after the search. */
-  gap(): SearchGap | undefined;
+  gap(): IncompleteReason | undefined;
   /** Called when a transfer of about this many rows begins. */
   expect(rows: number): void;
   /** Called when the search has waited a minute for these members. The search continues. */

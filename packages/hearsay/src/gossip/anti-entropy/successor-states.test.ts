@@ -22,7 +22,7 @@ test.for([
     isPulling: () => !log.includes("pulled"),
     endPull() {},
   };
-  const search = { isFull: is("full"), isOn: is("searching"), isReceiving: () => false };
+  const search = { isFull: is("full"), isActive: is("searching"), isReceiving: () => false };
   const row = {
     store: { copies: { isEnding: facts.includes("closing") } },
     comparison: { succession, search, summary: { isDue: is("due") } },

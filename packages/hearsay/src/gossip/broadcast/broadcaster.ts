@@ -11,7 +11,7 @@ export interface Broadcaster<M extends Message = Message> extends Tenant<M, Publ
    * publication is delivered and forwarded; any other publication is dropped and counted. Returns
    * whether the publication has been delivered, now or earlier.
    */
-  takeUp(
+  acceptFetched(
     publication: FetchedPublication,
     hops: number,
     now: Instant,

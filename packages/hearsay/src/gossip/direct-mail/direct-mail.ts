@@ -107,7 +107,7 @@ export class DirectMail implements Broadcaster<Mail> {
   ): void {
     switch (input.type) {
       case "message":
-        this.takeUp(input.message, input.message.hops, now, effects);
+        this.acceptFetched(input.message, input.message.hops, now, effects);
         return;
       case "timeout":
         return this.sender?.onTimeout(now, effects);
@@ -121,7 +121,7 @@ export class DirectMail implements Broadcaster<Mail> {
   }
 
   /** Delivers a publication locally. Direct mail never forwards a publication. */
-  takeUp(
+  acceptFetched(
     publication: Publication,
     hops: number,
     now: Instant,

@@ -113,7 +113,7 @@ export class Flood implements Broadcaster<FloodMessage> {
     }
   }
 
-  takeUp(
+  acceptFetched(
     publication: Publication,
     hops: number,
     now: Instant,

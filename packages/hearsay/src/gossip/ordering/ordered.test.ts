@@ -8,17 +8,17 @@ const NOW = 0 as Instant;
 
 test("publications that came another way are held back until the gap before them is filled", () => {
   const ordered = new Ordered(new Flood({ name: "a", epoch: 1 }));
-  const takeUp = (number: number) => {
+  const acceptFetched = (number: number) => {
     const effects = new RecordedEffects();
     const publication = { topic: "t", origin: "b", epoch: 1, number, payload: undefined };
-    expect(ordered.takeUp(publication, 1, NOW, effects)).toBe(true);
+    expect(ordered.acceptFetched(publication, 1, NOW, effects)).toBe(true);
     return effects.take();
   };
-  expect([...takeUp(3), ...takeUp(2)]).toEqual([]);
+  expect([...acceptFetched(3), ...acceptFetched(2)]).toEqual([]);
   expect(ordered.held).toBe(2);
-  expect(takeUp(1)).toMatchObject([1, 2, 3].map((number) => ({ event: { number } })));
+  expect(acceptFetched(1)).toMatchObject([1, 2, 3].map((number) => ({ event: { number } })));
   expect(ordered.held).toBe(0);
-  expect(takeUp(2)).toMatchObject([{ type: "drop" }]);
+  expect(acceptFetched(2)).toMatchObject([{ type: "drop" }]);
 });
 
 test("all effects of the inner protocol reach the node unchanged", () => {
@@ -47,7 +47,7 @@ test("all effects of the inner protocol reach the node unchanged", () => {
     wire: { messages: [] },
     deadline: NEVER,
     handle: (_input, _now, _rng, effects) => act(effects),
-    takeUp: () => false,
+    acceptFetched: () => false,
   });
   const [direct, passed] = [new RecordedEffects(), new RecordedEffects()];
   act(direct);
@@ -64,14 +64,19 @@ test("with named topics, only a topic that a command has named waits for a gap",
     const command = { type: "order", topic: "t", isOrdered, history: false } as const;
     ordered.handle({ type: "command", command }, NOW, new Sfc32(1), effects);
   };
-  const takeUp = (topic: string, number: number) => {
-    ordered.takeUp({ topic, origin: "b", epoch: 1, number, payload: undefined }, 1, NOW, effects);
+  const acceptFetched = (topic: string, number: number) => {
+    ordered.acceptFetched(
+      { topic, origin: "b", epoch: 1, number, payload: undefined },
+      1,
+      NOW,
+      effects,
+    );
     return effects.take();
   };
   order(true);
-  expect(takeUp("t", 2)).toEqual([]);
-  expect(takeUp("other", 4)).toMatchObject([{ event: { number: 4 } }]);
-  expect(takeUp("t", 1)).toMatchObject([{ event: { number: 1 } }, { event: { number: 2 } }]);
+  expect(acceptFetched("t", 2)).toEqual([]);
+  expect(acceptFetched("other", 4)).toMatchObject([{ event: { number: 4 } }]);
+  expect(acceptFetched("t", 1)).toMatchObject([{ event: { number: 1 } }, { event: { number: 2 } }]);
   order(false);
-  expect(takeUp("t", 6)).toMatchObject([{ event: { number: 6 } }]);
+  expect(acceptFetched("t", 6)).toMatchObject([{ event: { number: 6 } }]);
 });

@@ -140,13 +140,13 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     restoreState(this, saved);
   }
 
-  takeUp(
+  acceptFetched(
     publication: FetchedPublication,
     hops: number,
     now: Instant,
     effects: TenantEffects<M>,
   ): boolean {
-    return this.inner.takeUp(publication, hops, now, this.#intercept(now, effects));
+    return this.inner.acceptFetched(publication, hops, now, this.#intercept(now, effects));
   }
 
   handle(

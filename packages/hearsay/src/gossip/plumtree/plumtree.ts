@@ -259,7 +259,12 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
    * Delivers a publication that was fetched outside the tree, and announces it to all neighbours.
    * Most neighbours already have the payload, and the others request it immediately.
    */
-  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+  acceptFetched(
+    publication: FetchedPublication,
+    hops: number,
+    now: Instant,
+    effects: Effects,
+  ): boolean {
     const sighting = this.publisher.see(publication, now);
     if (sighting === "new") {
       this.missing.onArrived(publication);

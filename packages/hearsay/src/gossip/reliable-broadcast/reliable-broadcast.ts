@@ -539,7 +539,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       if (origin === this.log.own.origin) {
         const command = { type: "publish", topic, payload } as const;
         this.#inner.handle({ type: "command", command }, now, rng, effects);
-      } else this.#inner.takeUp({ ...entry, ageMs: ageSince(since, now) }, hops, now, effects);
+      } else
+        this.#inner.acceptFetched({ ...entry, ageMs: ageSince(since, now) }, hops, now, effects);
     } finally {
       this.#spreading = undefined;
     }

@@ -121,7 +121,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
    * Whether the node has learned which sequence numbers it used before a restart. It does not
    * publish until then.
    */
-  get isGreeted(): boolean {
+  get knowsOwnSequence(): boolean {
     return this.hasHandshake;
   }
 
@@ -133,13 +133,13 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     restoreState(this, saved);
   }
 
-  takeUp(
+  acceptFetched(
     publication: FetchedPublication,
     hops: number,
     now: Instant,
     effects: TenantEffects<M | RepairMessage>,
   ): boolean {
-    return this.inner.takeUp(publication, hops, now, this.#intercept(now, effects));
+    return this.inner.acceptFetched(publication, hops, now, this.#intercept(now, effects));
   }
 
   handle(
@@ -272,7 +272,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       const hops = Math.min(hopsToSender + 1, MAX_HOPS);
       // Also log a publication that was delivered earlier and has been evicted since, so that peers
       // stop sending it.
-      if (this.takeUp(publication, hops, now, effects)) {
+      if (this.acceptFetched(publication, hops, now, effects)) {
         this.log.add(publication, hops, now, later(now, -ageMs));
       }
       gained ||= this.log.has(publication);

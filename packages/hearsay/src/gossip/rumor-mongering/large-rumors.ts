@@ -145,7 +145,12 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     this.inner.consult(isUndelivered);
   }
 
-  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+  acceptFetched(
+    publication: FetchedPublication,
+    hops: number,
+    now: Instant,
+    effects: Effects,
+  ): boolean {
     const { payload = OMITTED } = publication;
     this.requested.delete(keyOf(publication));
     // Do not spread a repaired publication that has no stamp. Its rumor would carry no age, so the
@@ -153,7 +158,7 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     if (publication.ageMs !== undefined && (publication as Stamped).stamp === undefined)
       return this.inner.deliverOnly(publication, hops, now, effects);
     const rumor = { ...publication, payload: this.#inRumor(payload) };
-    return this.inner.takeUp(rumor, hops, now, this.#delivering(payload, now, effects));
+    return this.inner.acceptFetched(rumor, hops, now, this.#delivering(payload, now, effects));
   }
 
   handle(input: Input, now: Instant, rng: Rng, effects: Effects): void {
@@ -195,7 +200,8 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     let { message } = input;
     if (peer === NO_PEER) return effects.drop("stranger");
     if (message.type === "want") return this.transfers.onWant(message.ids, peer, effects);
-    if (message.type === "body") return void this.takeUp(message, message.hops, now, effects);
+    if (message.type === "body")
+      return void this.acceptFetched(message, message.hops, now, effects);
     if (message.type === "announce") return this.#onAnnounce(message, peer, now, effects);
     if ("blocks" in message) return this.#onAnswer(message, peer, now, rng, effects);
     if (message.type === "rumors") message = this.#requestOmitted(message, peer, now, effects);

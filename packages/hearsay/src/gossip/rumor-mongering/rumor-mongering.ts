@@ -237,7 +237,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
-  /** Like `takeUp`, but the publication is not spread. @internal */
+  /** Like `acceptFetched`, but the publication is not spread. @internal */
   deliverOnly(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
     const sighting = this.publisher.see(publication, now);
     if (sighting === "new") effects.notify(delivered(publication, hops));
@@ -249,7 +249,12 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
    * Delivers and spreads a publication that arrived outside this protocol, as if a peer had sent
    * it.
    */
-  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+  acceptFetched(
+    publication: FetchedPublication,
+    hops: number,
+    now: Instant,
+    effects: Effects,
+  ): boolean {
     const { topic, origin, epoch, number, payload, ageMs } = publication;
     const { stamp } = publication as Stamped;
     const rumor = { topic, origin, epoch, number, payload, ageMs, stamp, hops, counter: 0 };

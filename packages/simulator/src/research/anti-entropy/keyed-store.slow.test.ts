@@ -73,14 +73,14 @@ describe("deletions", () => {
   }
   const give = (side: Side, entry: Entry<string>, wallMs: number): boolean =>
     side.store.take(entry, side.turn(wallMs, new Sfc32(1)));
-  const tend = (side: Side, wallMs: number): void =>
-    side.store.tend(side.turn(wallMs, new Sfc32(1)));
+  const maintain = (side: Side, wallMs: number): void =>
+    side.store.maintain(side.turn(wallMs, new Sfc32(1)));
 
   test("a certificate cancels old copies wherever they turn up, while it is young", () => {
     const { two, old } = deleted();
     two.talk();
     two.wallMs += DAY - 2000;
-    tend(two.a, two.wallMs);
+    maintain(two.a, two.wallMs);
     expect(give(two.a, old, two.wallMs)).toBe(false);
     give(two.b, old, two.wallMs);
     two.talk(two.b);
@@ -91,12 +91,12 @@ describe("deletions", () => {
     const { two } = deleted();
     two.talk();
     two.wallMs += DAY + 1000;
-    for (const side of [two.a, two.b]) tend(side, two.wallMs);
+    for (const side of [two.a, two.b]) maintain(side, two.wallMs);
     expect(two.a.store.certificates).toEqual({ active: 0, dormant: 0 });
     expect(two.b.store.certificates).toEqual({ active: 0, dormant: 1 });
     expect(two.b.store.table.size).toBe(0);
     two.wallMs += 10 * DAY;
-    tend(two.b, two.wallMs);
+    maintain(two.b, two.wallMs);
     expect(two.b.store.certificates).toEqual({ active: 0, dormant: 0 });
   });
 
@@ -104,7 +104,7 @@ describe("deletions", () => {
     const { two, c, old } = deleted();
     two.talk();
     two.wallMs += 3 * DAY;
-    for (const side of [two.a, two.b]) tend(side, two.wallMs);
+    for (const side of [two.a, two.b]) maintain(side, two.wallMs);
     // c was away for three days, and sends a and b what it has.
     give(c, old, two.wallMs - 3 * DAY);
     expect(give(two.a, old, two.wallMs)).toBe(true);
@@ -125,7 +125,7 @@ describe("deletions", () => {
     store.set("k", "reinstated", two.wallMs + 500);
     two.talk();
     two.wallMs += 3 * DAY;
-    tend(two.b, two.wallMs);
+    maintain(two.b, two.wallMs);
     give(two.b, old, two.wallMs);
     c.store.merge(two.b.spread[0] as Uint8Array, c.turn(two.wallMs, two.rng));
     expect(c.store.get("k")).toBe("reinstated");
@@ -135,7 +135,7 @@ describe("deletions", () => {
     const { two, old } = deleted();
     two.talk();
     two.wallMs += 12 * DAY;
-    for (let i = 0; i < 2; i++) for (const side of [two.a, two.b]) tend(side, two.wallMs);
+    for (let i = 0; i < 2; i++) for (const side of [two.a, two.b]) maintain(side, two.wallMs);
     give(two.a, old, two.wallMs);
     two.talk();
     expect([two.a.store.get("k"), two.b.store.get("k")]).toEqual(["old", "old"]);
@@ -159,7 +159,7 @@ describe("deletions", () => {
       new Side("b", {}, { ...STORE, limits }),
     );
     for (let i = 0; i < 5; i++) store.delete(`k${i}`, 1000 * (i + 1), new Sfc32(1));
-    store.tend(turn(2 * DAY, new Sfc32(1)));
+    store.maintain(turn(2 * DAY, new Sfc32(1)));
     expect(store.certificates).toEqual({ active: 0, dormant: 2 });
     const { dormant } = store.save() as { dormant: Map<string, unknown> };
     expect([...dormant.keys()]).toEqual(["k3", "k4"]);
@@ -274,7 +274,7 @@ test("a store that was written out goes on where it stood", () => {
   two.delete(two.b, "k7");
   two.wallMs += 2 * DAY;
   two.delete(two.b, "k8");
-  two.b.store.tend(two.b.turn(two.wallMs, two.rng));
+  two.b.store.maintain(two.b.turn(two.wallMs, two.rng));
   const other = new KeyedStore<string>({ origin: "b", value: text(65_536), ...STORE });
   other.restore(structuredClone(two.b.store.save()));
   expect(other.save()).toEqual(two.b.store.save());

@@ -186,7 +186,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   /** Makes old death certificates dormant, and removes dormant certificates that have expired. */
-  tend(turn: StoreTurn): void {
+  maintain(turn: StoreTurn): void {
     const wall = turn.wallMs as Instant;
     for (let i = 0; i < EXPIRED_PER_ROUND; i++) {
       const key = this.expiries.takeDue(wall);

@@ -123,7 +123,7 @@ export class Coordinated implements Broadcaster<Post> {
       case "message": {
         const { message, peer } = input;
         if (message.type === "post") return this.#onPost(message, peer, now, rng, effects);
-        this.takeUp(message, message.hops, now, effects);
+        this.acceptFetched(message, message.hops, now, effects);
         return;
       }
       case "timeout":
@@ -136,7 +136,7 @@ export class Coordinated implements Broadcaster<Post> {
   }
 
   /** Delivers a message. Only the coordinator forwards it. */
-  takeUp(
+  acceptFetched(
     publication: Publication,
     hops: number,
     now: Instant,

@@ -146,7 +146,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     }
   }
 
-  takeUp(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
+  acceptFetched(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
     this.#receive({ ...publication, type: "leaf", hops }, NO_PEER, now, effects);
     return this.publisher.hasSeen(publication);
   }

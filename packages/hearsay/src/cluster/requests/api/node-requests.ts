@@ -14,7 +14,12 @@ import { HearsayError, IdTable, Waiters } from "../../../core/kernel/index.ts";
 import type { AbortSignalLike, NodeEvent } from "../../../core/kernel/index.ts";
 import type { NoOwnerReason } from "../../ownership/index.ts";
 import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../protocol/index.ts";
-import type { KeyLine, RequestCommand, RequestFailed, RequestRoute } from "../protocol/index.ts";
+import type {
+  KeyPreference,
+  RequestCommand,
+  RequestFailed,
+  RequestRoute,
+} from "../protocol/index.ts";
 import type { RequestsCommand, RequestsEvent } from "../protocol/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
@@ -474,7 +479,7 @@ function preferenceListOf(
   ring: KeyOwners,
   key: string,
   isLast: (member: string, rank: number) => boolean,
-): KeyLine {
+): KeyPreference {
   for (let count = FIRST_COUNT, seen = 0; ; seen = count, count *= GROWTH) {
     const members = ring.owners(key, count);
     const last = members.findIndex((member, rank) => rank >= seen && isLast(member, rank));

@@ -5,7 +5,7 @@
  */
 import { later, unknownMemberMessage } from "../../../core/kernel/index.ts";
 import type { ErrorCode, Instant, PeerId, SessionEnd } from "../../../core/kernel/index.ts";
-import type { KeyLine, RequestCommand, RequestFailed } from "./events.ts";
+import type { KeyPreference, RequestCommand, RequestFailed } from "./events.ts";
 import { SELF } from "./partners.ts";
 
 export interface PendingCall {
@@ -18,7 +18,7 @@ export interface PendingCall {
    */
   passesOn: boolean;
   /** The key's preference list, if the latest attempt has skipped the owner. */
-  line: KeyLine | undefined;
+  line: KeyPreference | undefined;
   /** Whether the request is waiting for members to report whether they have the handler. */
   isSearching: boolean;
   /** The wire id of the attempt in flight, or 0 between attempts. */

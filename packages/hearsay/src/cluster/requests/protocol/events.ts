@@ -6,7 +6,7 @@ import type { ErrorCode, Thrown } from "../../../core/kernel/index.ts";
 import type { EncodedValue } from "./wire.ts";
 
 /** The preference list of a key: its owner, followed by the members that would own it next. */
-export interface KeyLine {
+export interface KeyPreference {
   readonly members: readonly string[];
   /** Whether the ring has no further members. */
   readonly isWhole: boolean;
@@ -50,7 +50,7 @@ export interface RequestCommand extends EncodedValue {
    * used only with `passesOn`.
    * @default `to` alone
    */
-  readonly line?: KeyLine | undefined;
+  readonly line?: KeyPreference | undefined;
 }
 
 /** Where the next attempt of a request goes. */

@@ -5,7 +5,7 @@
 export { resolveRequestsConfig } from "./config.ts";
 export type { RequestsConfig } from "./config.ts";
 export type {
-  KeyLine,
+  KeyPreference,
   RequestCommand,
   RequestFailed,
   RequestReceived,

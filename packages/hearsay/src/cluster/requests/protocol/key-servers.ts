@@ -32,7 +32,7 @@ import type {
   Peers,
   SessionEnd,
 } from "../../../core/kernel/index.ts";
-import type { KeyLine } from "./events.ts";
+import type { KeyPreference } from "./events.ts";
 import type { Effects, Partners } from "./partners.ts";
 import { REQUESTS_CHANNEL } from "./wire.ts";
 import type { PresenceMessage, RequestMessage } from "./wire.ts";
@@ -142,7 +142,7 @@ export class KeyServers {
    */
   choose(
     handler: string,
-    { members, isWhole }: KeyLine,
+    { members, isWhole }: KeyPreference,
     beganAt: number,
     now: Instant,
     effects: Effects,
@@ -165,7 +165,7 @@ export class KeyServers {
    * Queries these members again. The receiver has refused a request that skipped them, so their
    * cached answers may be stale.
    */
-  recheck(handler: string, { members }: KeyLine, now: Instant, effects: Effects): void {
+  recheck(handler: string, { members }: KeyPreference, now: Instant, effects: Effects): void {
     for (const member of members)
       this.#ask(handler, member, now - RECHECK_DOUBTED_MS, now, effects);
   }

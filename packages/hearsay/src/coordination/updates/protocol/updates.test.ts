@@ -79,7 +79,7 @@ describe("records", () => {
     }
     node.receive({ records: firstRecords() });
     expect(node.value()).toBeUndefined();
-    node.store.mutate({ type: "takeUp" }, scene.turn);
+    node.store.mutate({ type: "acceptFetched" }, scene.turn);
     node.command({ type: "ready" });
     expect(node.value()).toBe("1");
   });

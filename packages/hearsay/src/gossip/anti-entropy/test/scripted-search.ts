@@ -6,7 +6,7 @@ import type { AntiEntropyMessage, SyncRequest, SyncResponse } from "../messages.
 import type { AntiEntropyParts } from "../parts.ts";
 import { LostReplicas } from "../replicas.ts";
 import { Searches } from "../searches.ts";
-import type { SearchGap, StoreSearch } from "../store.ts";
+import type { IncompleteReason, StoreSearch } from "../store.ts";
 
 export function peers(count: number): number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
@@ -32,7 +32,7 @@ export class ScriptedSearch {
   hasSnapshot = false;
   rows = 0;
   others = 0;
-  gap: SearchGap | undefined;
+  gap: IncompleteReason | undefined;
   now = 0 as Instant;
   readonly #rng = new Sfc32(1);
   readonly #effects = new RecordedEffects<AntiEntropyMessage>();
@@ -42,7 +42,7 @@ export class ScriptedSearch {
     this.replicas = replicas;
     this.members = members;
     const search: StoreSearch = {
-      isOn: () => this.isSearching,
+      isActive: () => this.isSearching,
       isFound: () => false,
       isFull: () => this.isFull,
       isReceiving: () => this.isReceiving,

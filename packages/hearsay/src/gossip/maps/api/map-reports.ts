@@ -5,7 +5,7 @@
  */
 import { HearsayError, later, LazySet, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import type { SearchGap } from "../../anti-entropy/index.ts";
+import type { IncompleteReason } from "../../anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../protocol/index.ts";
 import type { KindNames, MapEvent, Shortage } from "../protocol/index.ts";
 
@@ -155,7 +155,11 @@ export function untransferredPart(store: string, hasRecentWrite: boolean): strin
 }
 
 /** The error for a map that is ready although its copy may be incomplete. */
-export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0): HearsayError {
+export function partialError(
+  name: string,
+  gap: IncompleteReason = "lost",
+  lostRows = 0,
+): HearsayError {
   const quoted = JSON.stringify(name);
   if (gap === "full") {
     const message = `${quoted} is incomplete because this node had no room for all of it. Delete keys, or raise maps.maxBytes, maps.maxMapBytes or maps.limits.maxEntries`;

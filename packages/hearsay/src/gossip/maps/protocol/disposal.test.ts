@@ -114,7 +114,7 @@ describe.for(["last-writer-wins", "observed-remove", "set"] as const)("%s", (kin
     const store = new MapStore("map", kindOf(kind), { ...STORE_CONFIG, replica: "a" });
     store.restore(a.store.save());
     const restored = { ...a, store };
-    while (a.store.isTending) {
+    while (a.store.isMaintaining) {
       scene.pass(0, a, restored);
       expect(rowsOf(restored)).toEqual(rowsOf(a));
     }
@@ -144,7 +144,7 @@ describe("a map with few expiring keys", () => {
   function keptOf(scene: Scene, node: Node, prefix: string, count: number): number {
     for (let i = 0; i < count; i++) set(scene, node, `${prefix}${1000 + i}`, 1000);
     do scene.pass(600 * SECOND, node);
-    while (node.store.isTending);
+    while (node.store.isMaintaining);
     return rowsOf(node).length;
   }
 

@@ -47,15 +47,15 @@ describe.for(["last-writer-wins", "observed-remove"] as const)("a wrong clock: %
     const [right, fast] = [scene.node("right"), scene.node("fast")];
     for (let i = 0; i < keys; i++) set(scene, right, `k${i}`, ageMs + 30_000);
     scene.compare(right, fast);
-    const tend = (node: Node): void => {
+    const maintain = (node: Node): void => {
       do scene.pass(0, node);
-      while (node.store.isTending);
+      while (node.store.isMaintaining);
     };
     scene.now += ageMs;
     fast.offMs = 40_000;
-    for (const node of [right, fast]) tend(node);
+    for (const node of [right, fast]) maintain(node);
     expect([right.store.size, fast.store.size]).toEqual([keys, 0]);
-    return { scene, right, fast, tend };
+    return { scene, right, fast, maintain };
   }
 
   test.for([
@@ -63,13 +63,13 @@ describe.for(["last-writer-wins", "observed-remove"] as const)("a wrong clock: %
     [1200, 0],
     [1, 3 * DAY_MS],
   ] as const)("after its correction, %i keys of the age %i ms return", ([keys, ageMs]) => {
-    const { scene, right, fast, tend } = expiredEarly(keys, ageMs);
+    const { scene, right, fast, maintain } = expiredEarly(keys, ageMs);
     fast.offMs = 0;
-    tend(fast);
+    maintain(fast);
     for (let i = 0; i < 2; i++) scene.compare(fast, right);
     expect([right.store.size, fast.store.size]).toEqual([keys, keys]);
     scene.now += 32_000;
-    for (const node of [right, fast]) tend(node);
+    for (const node of [right, fast]) maintain(node);
     expect([right.store.size, fast.store.size]).toEqual([0, 0]);
   });
 

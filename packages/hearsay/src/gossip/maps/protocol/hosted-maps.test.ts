@@ -248,7 +248,7 @@ describe("the snapshot of a map", () => {
   test("is merged without a comparison where no other node has the map", () => {
     const { host, disk, keys } = scene({ disk: "full", isAlone: true });
     disk.finish();
-    expect(host.commands.at(-1)).toBe("takeUp");
+    expect(host.commands.at(-1)).toBe("acceptFetched");
     expect(keys()).toEqual(["kept"]);
   });
 

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { SearchGap } from "../../anti-entropy/index.ts";
+import type { IncompleteReason } from "../../anti-entropy/index.ts";
 import type { Delta, SnapshotPage } from "../../crdt/index.ts";
 import type { Shortage } from "./shortage.ts";
 
@@ -93,7 +93,11 @@ export type MapMutation =
    * unless `keepsSearching` is set. With `isNextStep`, the mutation only runs the next step, in
    * response to `mapLoading`.
    */
-  | { readonly type: "takeUp"; readonly keepsSearching?: boolean; readonly isNextStep?: boolean }
+  | {
+      readonly type: "acceptFetched";
+      readonly keepsSearching?: boolean;
+      readonly isNextStep?: boolean;
+    }
   /** Sends the batched writes. `isMany` is set if there are many, possibly in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
   /** Sets whether the store is about to close. */
@@ -169,7 +173,7 @@ export type MapEvent =
       readonly type: "mapPartial";
       readonly map: string;
       readonly lostRows: number;
-      readonly gap?: SearchGap;
+      readonly gap?: IncompleteReason;
     }
   /** The search has waited a minute for these members. */
   | { readonly type: "mapWaits"; readonly map: string; readonly members: readonly string[] }

@@ -51,7 +51,7 @@ function scene(kind: MapKind) {
   };
   const pass = (ms: number): void => {
     now += ms;
-    for (const { store } of [ann, bob]) store.tend(turn());
+    for (const { store } of [ann, bob]) store.maintain(turn());
   };
   const nodes = { ann: ann.store, bob: bob.store };
   return { ...nodes, events, spread, compare, compareBoth, act, pass, turn };
@@ -191,9 +191,9 @@ test.each([
   const restored = new MapStore("map", kind, { replica: "ann", ...OPTIONS });
   restored.restore(ann.save());
   let steps = 0;
-  for (; ann.isTending; steps++) {
-    for (const store of [ann, restored]) store.tend(turn());
+  for (; ann.isMaintaining; steps++) {
+    for (const store of [ann, restored]) store.maintain(turn());
     expect([...restored.map.scan()]).toEqual([...ann.map.scan()]);
   }
-  expect([steps > 1, restored.isTending, ann.size]).toEqual([true, false, 0]);
+  expect([steps > 1, restored.isMaintaining, ann.size]).toEqual([true, false, 0]);
 });

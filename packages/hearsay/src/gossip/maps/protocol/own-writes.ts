@@ -50,7 +50,7 @@ export interface WrittenMap<C extends SharedCrdt> {
 /** All mutations except those for caches, snapshots and consensus. */
 export type OwnMutation = Exclude<
   MapMutation,
-  AgreedMutation | { readonly type: "cache" | "load" | "noSnapshot" | "takeUp" }
+  AgreedMutation | { readonly type: "cache" | "load" | "noSnapshot" | "acceptFetched" }
 >;
 
 /** The maximum size of a change on the wire without its rows. The map's name takes half of it. */
@@ -108,7 +108,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       default:
         throw optionError(
           "mutation",
-          "set, delete, add, load, takeUp, spread, ending or unawait",
+          "set, delete, add, load, acceptFetched, spread, ending or unawait",
           (asked as MapMutation).type,
         );
     }

@@ -460,7 +460,7 @@ function summaryOf(store: MapStore): StoreSummary {
 
 function searchOf(store: MapStore): StoreSearch {
   return {
-    isOn: () => store.search.isActive,
+    isActive: () => store.search.isActive,
     isFound: () => store.isSynchronized,
     isReceiving: (now) => store.transfer.mayGoOn(now),
     isStalled: (now) => store.transfer.isStalled(now),
@@ -473,7 +473,7 @@ function searchOf(store: MapStore): StoreSearch {
     gap: () => store.search.gap,
     end(turn, lostRows = 0, gap) {
       store.search.gap = gap;
-      store.mutate({ type: "takeUp" } satisfies MapMutation, turn);
+      store.mutate({ type: "acceptFetched" } satisfies MapMutation, turn);
       // A store that has emitted `mapFull` or `mapTooLarge` has already reported that it is
       // incomplete.
       if (

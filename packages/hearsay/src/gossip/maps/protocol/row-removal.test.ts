@@ -74,7 +74,7 @@ class Replica {
   /** Runs one step of the maintenance at this time. */
   at(now: number): this {
     this.now = now;
-    this.store.tend(this.turn);
+    this.store.maintain(this.turn);
     return this;
   }
 
@@ -97,7 +97,7 @@ describe.for([
       const node = replica().set("z", 1000).set("late", 1001).set("a", 1000).set("m", 1000);
       expect(node.at(999).store.size).toBe(4);
       expect(node.at(1000).at(1000).reported).toEqual([["a", "m", "z"]]);
-      expect([node.store.size, node.rows, node.store.isTending]).toEqual([1, 4, false]);
+      expect([node.store.size, node.rows, node.store.isMaintaining]).toEqual([1, 4, false]);
     });
 
     test("the latest write decides the expiry time, and a deleted key is not reported", () => {
@@ -115,12 +115,12 @@ describe.for([
 
     test("512 values expire in a step, and reads already skip the others", () => {
       const node = replica().fill(513, 1000).set("lives", 1001).at(1000);
-      expect([node.store.size, node.store.isTending]).toEqual([2, true]);
+      expect([node.store.size, node.store.isMaintaining]).toEqual([2, true]);
       for (const { store } of [node, node.restored()]) {
         expect([...store.keys()]).toEqual(["lives"]);
         expect(["k0", "lives"].map((key) => store.values(key).length)).toEqual([0, 1]);
       }
-      expect([node.at(1000).store.size, node.store.isTending]).toEqual([1, false]);
+      expect([node.at(1000).store.size, node.store.isMaintaining]).toEqual([1, false]);
     });
 
     test("a step does not end between equal deadlines, in expiry or in disposal", () => {
@@ -165,9 +165,9 @@ describe.for([
     test("after the clock was set back, 512 keys are reviewed in a step, and only once", () => {
       const node = replica().fill(600, 5000).at(5000).at(5000).at(0);
       const left = () => node.store.map.save().rows.filter(({ expires }) => expires).length;
-      expect([left(), node.store.isTending]).toEqual([88, true]);
-      expect([node.at(0).store.isTending, left()]).toEqual([false, 0]);
-      expect(node.at(0).store.isTending).toBe(false);
+      expect([left(), node.store.isMaintaining]).toEqual([88, true]);
+      expect([node.at(0).store.isMaintaining, left()]).toEqual([false, 0]);
+      expect(node.at(0).store.isMaintaining).toBe(false);
     });
 
     test("clock skew is measured against half of the shortest time to live that a write had", () => {
@@ -175,7 +175,7 @@ describe.for([
       const node = replica().set("a", 9000).set("b", 6000).set("c", 8000).set("d").receive(old);
       const above = vi.fn<(limitMs: number) => undefined>();
       const time = { read: (wallMs: number) => wallMs, skews: { above } };
-      node.store.tend({ ...node.turn, time } as unknown as StoreTurn);
+      node.store.maintain({ ...node.turn, time } as unknown as StoreTurn);
       expect(above.mock.calls[0]?.[0]).toBe(3000);
     });
   });
@@ -194,7 +194,7 @@ describe.for([
       "a key that expires and is written again outlives its old tombstone: time to live %s",
       (ttlMs) => {
         const node = replica().set("k", 1000).at(1000).set("k", ttlMs).at(100_000);
-        expect([node.store.values("k").length, node.store.isTending]).toEqual([1, false]);
+        expect([node.store.values("k").length, node.store.isMaintaining]).toEqual([1, false]);
       },
     );
 
@@ -206,7 +206,7 @@ describe.for([
 
     test("keys that were written again leave no work for the disposal", () => {
       const node = replica().fill(1025, 1000).at(1000).at(1000).at(1000).fill(1025, DAY_MS);
-      expect(node.at(70_000).store.isTending).toBe(false);
+      expect(node.at(70_000).store.isMaintaining).toBe(false);
     });
 
     test("a value that a wrong clock has dropped returns, also after earlier rows were dropped", () => {
@@ -218,8 +218,8 @@ describe.for([
 
     test("1,024 rows are dropped in a step", () => {
       const node = replica().fill(1025, 1000).at(1000).at(1000).at(1000).at(70_000);
-      expect([node.rows, node.store.isTending]).toEqual([1, true]);
-      expect([node.at(70_000).rows, node.store.isTending]).toEqual([0, false]);
+      expect([node.rows, node.store.isMaintaining]).toEqual([1, true]);
+      expect([node.at(70_000).rows, node.store.isMaintaining]).toEqual([0, false]);
     });
 
     test.for([
@@ -277,7 +277,7 @@ describe.for([
     ] as const)("the steps for %i tombstones leave %j", ([count, expected]) => {
       const node = withTombstones(count);
       const left = [node.at(2 * DAY_MS).rows];
-      while (node.store.isTending) left.push(node.at(2 * DAY_MS).rows);
+      while (node.store.isMaintaining) left.push(node.at(2 * DAY_MS).rows);
       expect(left).toEqual(expected);
     });
 
@@ -285,9 +285,9 @@ describe.for([
       const node = replica().at(DAY_MS);
       for (let i = 0; i < 1030; i++) node.set(`recent${i}`).delete(`recent${i}`);
       node.receive(peer().set("old").delete("old").row("old")).at(DAY_MS + HOUR_MS);
-      expect([node.rows, node.store.isTending]).toEqual([1031, true]);
+      expect([node.rows, node.store.isMaintaining]).toEqual([1031, true]);
       for (const one of [node.restored(), node]) {
-        expect([one.at(DAY_MS + HOUR_MS).rows, one.store.isTending]).toEqual([1030, false]);
+        expect([one.at(DAY_MS + HOUR_MS).rows, one.store.isMaintaining]).toEqual([1030, false]);
       }
     });
 
@@ -305,13 +305,13 @@ describe.for([
       const { store } = node.at(10_100);
       node.now = 20_000;
       store.forget(node.turn);
-      expect([store.isTending, store.forgetting.earlyMs]).toEqual([true, START_MS + 100]);
+      expect([store.isMaintaining, store.forgetting.earlyMs]).toEqual([true, START_MS + 100]);
     });
 
     test("a forgotten key leaves no work for the expiry", () => {
       const node = replica().fill(513, 3 * DAY_MS);
       for (let i = 0; i < 513; i++) node.delete(`k${i}`);
-      expect(node.at(2 * DAY_MS).at(3 * DAY_MS).store.isTending).toBe(false);
+      expect(node.at(2 * DAY_MS).at(3 * DAY_MS).store.isMaintaining).toBe(false);
     });
 
     test("a sweep compacts the context only after the first synchronization", () => {
@@ -342,7 +342,7 @@ describe.for([
 test("while values expire in steps, a key with a live concurrent value stays readable", () => {
   const lasting = new Replica("observed-remove", { replica: "b" }).set("k0").row("k0");
   const node = new Replica("observed-remove").fill(513, 1000).receive(lasting).at(1000);
-  expect([node.store.isTending, [...node.store.keys()]]).toEqual([true, ["k0"]]);
+  expect([node.store.isMaintaining, [...node.store.keys()]]).toEqual([true, ["k0"]]);
 });
 
 describe("the horizon of forgotten deletions", () => {

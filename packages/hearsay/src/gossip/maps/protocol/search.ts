@@ -10,14 +10,14 @@
  * @module
  */
 
-import type { SearchGap } from "../../anti-entropy/index.ts";
+import type { IncompleteReason } from "../../anti-entropy/index.ts";
 
 export class Search {
   /** Whether the application waits for the contents at all. */
   readonly isWanted: boolean;
   isActive: boolean;
   /** The reason why the initial copy may be incomplete. */
-  gap: SearchGap | undefined = undefined;
+  gap: IncompleteReason | undefined = undefined;
   /** See `StoreSearch.hasInherited`. */
   hasInherited = false;
   /** The peers that are also searching, and had no rows that this node lacked. */

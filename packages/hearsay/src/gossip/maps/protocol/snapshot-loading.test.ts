@@ -25,7 +25,7 @@ test("a waiting snapshot gives up the room of the rows that another node sends, 
 
   store.take(sent, scene.turn);
   expect([store.size, store.budget.shortage]).toEqual([10, undefined]);
-  store.mutate({ type: "takeUp" }, scene.turn);
+  store.mutate({ type: "acceptFetched" }, scene.turn);
   expect([...store.keys()].sort()).toEqual([...ann.store.keys()].sort());
   expect(store.budget.bytes).toBe(ann.store.budget.bytes);
 });
@@ -74,7 +74,7 @@ test("a map that is closed while it merges its snapshot finishes first, and keep
   const options = { config: CONFIG, replica: () => "ann", searches: false };
   const map = new HostedMap("map", KIND, host, options, () => {});
   map.open();
-  store.mutate({ type: "takeUp" }, scene.turn);
+  store.mutate({ type: "acceptFetched" }, scene.turn);
 
   const loadedSizes: number[] = [];
   map.afterLoad(() => loadedSizes.push(store.size));
@@ -87,7 +87,7 @@ test("a map that is closed while it merges its snapshot finishes first, and keep
   expect(loadedSizes).toEqual([1100]);
 });
 
-const NEXT_STEP = { type: "takeUp", isNextStep: true } as const;
+const NEXT_STEP = { type: "acceptFetched", isNextStep: true } as const;
 
 test("a replica is no source, and has not seen the snapshot's writes, until its last page is merged", () => {
   const node = new ScriptedReplica([1]).search();
@@ -111,7 +111,7 @@ test("a replica is no source, and has not seen the snapshot's writes, until its 
 test("a large snapshot begins in a later step, and loses no row of a split page", () => {
   const node = new ScriptedReplica([]).open();
   node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 4400), timeoutMs: Infinity });
-  expect(node.mutate({ type: "takeUp" }).store.size).toBe(0);
+  expect(node.mutate({ type: "acceptFetched" }).store.size).toBe(0);
   while (node.take("mapLoading").length > 0) node.mutate(NEXT_STEP);
   expect([node.store.size, node.store.isLoading]).toEqual([4400, false]);
 });
@@ -134,6 +134,6 @@ test("an encoded snapshot releases each row that a peer has sent once, and keeps
     [true, 298],
     [false, 298],
   ]);
-  for (const step of [{ type: "takeUp" }, NEXT_STEP]) store.mutate(step, scene.turn);
+  for (const step of [{ type: "acceptFetched" }, NEXT_STEP]) store.mutate(step, scene.turn);
   expect(store.size).toBe(301);
 });

@@ -52,9 +52,9 @@ function setUp(
     receive: (...keys: string[]) => store.take(written(...keys), turn()),
     events: (type: string) => scene.events.filter((event) => event.type === type),
     keys: () => [...store.keys()].sort(),
-    tendAt(now: number) {
+    maintainAt(now: number) {
       scene.now = now;
-      store.tend(turn());
+      store.maintain(turn());
     },
   };
 }
@@ -155,10 +155,10 @@ describe("a write", () => {
   test.for(MAPS)(
     "marks its key for the next snapshot, also when its tombstone is removed: %s",
     (label) => {
-      const { store, set, remove, tendAt } = setUp({}, label);
+      const { store, set, remove, maintainAt } = setUp({}, label);
       const marked = new Set<string>();
       store.watchKeys((key) => marked.add(key));
-      for (const act of [set, set, remove, () => tendAt(2 * DAY_MS)]) {
+      for (const act of [set, set, remove, () => maintainAt(2 * DAY_MS)]) {
         act("k");
         expect(marked.delete("k")).toBe(true);
       }
@@ -196,13 +196,13 @@ describe.for(["maxBytes", "maxMapBytes"])("the limit %s", (option) => {
   });
 
   test("lets a full map replace and delete values, and reports when there is room again", () => {
-    const { receive, set, remove, tendAt, events } = setUp({ [option]: roomFor(1) });
+    const { receive, set, remove, maintainAt, events } = setUp({ [option]: roomFor(1) });
     receive("a", "b", "c");
     expect(receive("b")).toBe(true);
     set("a");
     remove("a");
     remove("b");
-    tendAt(1000);
+    maintainAt(1000);
     expect(events("mapFull")).toMatchObject([{ isFull: true }, { isFull: false }]);
   });
 
@@ -285,16 +285,16 @@ describe("agreed rows", () => {
 
 describe("a snapshot", () => {
   test("holds memory while it waits, and makes the node responsible when it is merged", () => {
-    const { store, mutate, written, memory, tendAt } = setUp({ readsSnapshot: true });
+    const { store, mutate, written, memory, maintainAt } = setUp({ readsSnapshot: true });
     mutate({ type: "load", saved: written("a", "a"), timeoutMs: 100 });
-    tendAt(99);
+    maintainAt(99);
     expect([memory.loaded, store.size, store.isRestored, store.hasContents]).toEqual([
       roomFor(1),
       0,
       true,
       true,
     ]);
-    tendAt(100);
+    maintainAt(100);
     expect([memory.loaded, store.size, store.copies.unreplicated.version]).toEqual([0, 1, 1]);
     expect([store.loading.isPending, store.map.hasSeen("peer", 1)]).toEqual([false, true]);
   });
@@ -323,7 +323,7 @@ describe("a snapshot", () => {
   });
 
   test.for(MAPS)("deletes only the keys that an older snapshot has revived: %s", (label) => {
-    const { scene, store, peer, mutate, written, set, keys, turn, tendAt, events } = setUp(
+    const { scene, store, peer, mutate, written, set, keys, turn, maintainAt, events } = setUp(
       {},
       label,
     );
@@ -332,9 +332,9 @@ describe("a snapshot", () => {
     store.take(written(...kept, "deleted"), turn());
     scene.delete(peer, "deleted");
     scene.pass(2, peer);
-    tendAt(scene.now);
+    maintainAt(scene.now);
     mutate({ type: "load", saved: written(), timeoutMs: 0 });
-    mutate({ type: "takeUp" });
+    mutate({ type: "acceptFetched" });
     expect([keys(), store.copies.unreplicated.version]).toEqual([[...kept, "own"].sort(), 2]);
     expect(events("mapChanged").at(-1)).toMatchObject({
       changes: [{ key: "deleted", values: [] }],
@@ -349,57 +349,55 @@ describe.for(MAPS)("a %s map", (label) => {
     scene.now = 100;
     if (source === "peer") receive();
     else mutate({ type: "load", saved: written(), timeoutMs: 0 });
-    mutate({ type: "takeUp" });
+    mutate({ type: "acceptFetched" });
     expect(keys()).toEqual(["101"]);
   });
 
   test("expires a key by its latest write, and reports the expiry", () => {
-    const { mutate, tendAt, keys, events } = setUp({}, label);
+    const { mutate, maintainAt, keys, events } = setUp({}, label);
     const ttls = { gains: [undefined, 100], loses: [100, undefined], longer: [100, 200] };
     for (const [key, both] of Object.entries(ttls))
       for (const ttlMs of both) mutate(setOf(key, { ttlMs }));
-    tendAt(100);
+    maintainAt(100);
     expect(events("mapChanged").at(-1)).toMatchObject({
       isLocal: false,
       changes: [{ key: "gains", values: [] }],
     });
-    tendAt(200);
+    maintainAt(200);
     expect(keys()).toEqual(["loses"]);
   });
 
   test("removes old tombstones in steps, and keeps the recent tombstones", () => {
-    const { scene, store, set, remove, tendAt } = setUp({}, label);
+    const { scene, store, set, remove, maintainAt } = setUp({}, label);
     for (let i = 0; i < 1100; i++) {
       if (i === 50) scene.now = DAY_MS;
       set(`${i}`, 1);
       remove(`${i}`);
     }
-    tendAt(1.5 * DAY_MS);
-    expect(store.isTending).toBe(true);
-    tendAt(scene.now);
-    expect([store.map.tombstones, store.isTending]).toEqual([1050, false]);
+    maintainAt(1.5 * DAY_MS);
+    expect(store.isMaintaining).toBe(true);
+    maintainAt(scene.now);
+    expect([store.map.tombstones, store.isMaintaining]).toEqual([1050, false]);
   });
 
   test.for([{ limits: { maxEntries: 7 } }, { maxMapBytes: label === MAPS[0] ? 2000 : 10_000 }])(
     "forgets tombstones beyond %j early, but not within 10 s",
     (options) => {
-      const { scene, store, set, remove, tendAt } = setUp(options, label);
+      const { scene, store, set, remove, maintainAt } = setUp(options, label);
       for (; scene.now < 8; scene.now++) {
         set(`${scene.now}`, 1);
         remove(`${scene.now}`);
       }
-      tendAt(9999);
+      maintainAt(9999);
       expect(store.map.tombstones).toBe(8);
-      tendAt(11_000);
+      maintainAt(11_000);
       expect(store.map.tombstones).toBeLessThan(8);
     },
   );
 
   test("as a cache, drops a value that is older than a forgotten deletion, unless its key has a value", () => {
-    const { scene, store, peer, turn, mutate, written, receive, set, remove, tendAt, keys } = setUp(
-      {},
-      label,
-    );
+    const { scene, store, peer, turn, mutate, written, receive, set, remove, maintainAt, keys } =
+      setUp({}, label);
     mutate({ type: "cache", maxBytes: 1 });
     receive("updated");
     scene.write(peer, "updated", 7);
@@ -410,7 +408,7 @@ describe.for(MAPS)("a %s map", (label) => {
       remove(key);
     }
     // The older half of the tombstones is forgotten.
-    tendAt(11_000);
+    maintainAt(11_000);
     expect(store.map.rowsAt("unseen")).toEqual([]);
     store.take(delayed, turn());
     expect([keys(), store.values("updated")]).toEqual([["updated"], [new Uint8Array(7).fill(1)]]);
@@ -423,7 +421,7 @@ test("a wrong clock is reported once, and so is its recovery", () => {
   const { wallMs, now } = turn();
   time.advance(wallMs, now);
   for (const offMs of [0, 100_000, 200_000, 0, 0]) {
-    store.tend({ ...turn(), time, wallMs: wallMs + offMs });
+    store.maintain({ ...turn(), time, wallMs: wallMs + offMs });
   }
   expect(events("mapClockOff")).toMatchObject([{ offMs: 100_000 }, { offMs: 0 }]);
 });

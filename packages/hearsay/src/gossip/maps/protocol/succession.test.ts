@@ -39,7 +39,7 @@ describe("a hand-over", () => {
     const node = handOver(new ScriptedReplica([1]).open({ replica: "later", readsSnapshot: true }));
     node
       .mutate({ type: "load", saved: writer().store.map.save(), timeoutMs: 0 })
-      .mutate({ type: "takeUp" });
+      .mutate({ type: "acceptFetched" });
     expect(node.run(50).receive(1, answer("complete")).store.copies.unreplicated.successor).toBe(
       "1",
     );

@@ -38,7 +38,7 @@ export class SilentBroadcaster implements Broadcaster {
     effects: TenantEffects,
   ): void {
     if (input.type === "command") {
-      this.takeUp(this.publisher.publish(input.command, now), 0, now, effects);
+      this.acceptFetched(this.publisher.publish(input.command, now), 0, now, effects);
     } else if (input.type === "message") {
       this.#deliver(input.message as Message & FetchedPublication, 1, now, effects);
     } else if (input.type === "timeout" && now >= this.deadline) {
@@ -47,7 +47,12 @@ export class SilentBroadcaster implements Broadcaster {
     }
   }
 
-  takeUp(message: FetchedPublication, hops: number, now: Instant, effects: TenantEffects): boolean {
+  acceptFetched(
+    message: FetchedPublication,
+    hops: number,
+    now: Instant,
+    effects: TenantEffects,
+  ): boolean {
     if (this.#deliver(message, hops, now, effects)) {
       effects.notify({ ...delivered(message, hops), type: "spread" });
     }

@@ -87,13 +87,13 @@ export class Scene {
   /** Makes a node load a snapshot. */
   load(node: Node, saved: Delta<unknown>): void {
     node.store.mutate({ type: "load", saved, timeoutMs: 0 }, this.turnOf(node));
-    node.store.mutate({ type: "takeUp" }, this.turnOf(node));
+    node.store.mutate({ type: "acceptFetched" }, this.turnOf(node));
   }
 
   /** Advances the time, and runs the periodic maintenance of the running nodes. */
   pass(days: number, ...running: readonly Node[]): void {
     this.now += days * DAY_MS;
-    for (const node of running) node.store.tend(this.turnOf(node));
+    for (const node of running) node.store.maintain(this.turnOf(node));
   }
 
   /**
