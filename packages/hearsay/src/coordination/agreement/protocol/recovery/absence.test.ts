@@ -111,7 +111,6 @@ test.for<RingCase>([
   ["no other member is missing", ({ cluster, now }) => cluster.dismiss("c", now)],
   ["this node has its address", ({ cluster }) => (cluster.address = "2" as Address)],
   ["discovery lists all instances", ({ cluster }) => cluster.instances.update(undefined)],
-  ["the policy is listed-majority", ({ ring }) => (ring.dropsUnlisted = true)],
 ])("a seed that has left blocks no bootstrap if %s", ([, arrange]) => {
   const step = besideFormerSeed("left");
   arrange(step);

@@ -188,7 +188,7 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const all = [self, ...others];
   if (all.every(isPresent)) return [];
   // A seed may have restarted among the missing members, which then count it for their side.
-  const seeds = cluster.instances.isExpected || ring.dropsUnlisted ? [] : cluster.formerSeeds;
+  const seeds = cluster.instances.isExpected ? [] : cluster.formerSeeds;
   const known = [...new Set([...all, ...seeds])].toSorted();
   const present = known.map((name) => all.includes(name) && isPresent(name));
   return isQuorum(ring.rule, present)

@@ -53,7 +53,7 @@ test.for<[QuorumRule | "listed-majority", boolean, boolean, boolean]>([
   ["oldest", true, true, true],
   ["none", true, true, true],
   [2, true, true, false],
-  ["listed-majority", true, false, false],
+  ["listed-majority", true, true, true],
 ])("with the policy %s, a node calls: %s, waits: %s, counts: %s", ([policy, ...expected]) => {
   const step = withSeeds(new LedRing(policy === "listed-majority" ? "majority" : policy), "9");
   step.ring.dropsUnlisted = policy === "listed-majority";

@@ -42,7 +42,7 @@ export function awaitsCall(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
   at: Instant,
 ): boolean {
-  return hasQuorums(ring.rule) && !ring.dropsUnlisted && at < cluster.seeds.waitEndsAt;
+  return hasQuorums(ring.rule) && at < cluster.seeds.waitEndsAt;
 }
 
 /**
@@ -74,7 +74,7 @@ export function seedObstacle(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
   members: number,
 ): ListObstacle | undefined {
-  if (ring.dropsUnlisted || typeof ring.rule === "number") return undefined;
+  if (typeof ring.rule === "number") return undefined;
   const addresses = cluster.silentSeeds;
   return addresses.length >= members ? { type: "silentSeeds", addresses } : undefined;
 }
