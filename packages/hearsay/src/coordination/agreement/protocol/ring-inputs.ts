@@ -43,6 +43,7 @@ import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own
 import { promiseDeadline, reviewPromise } from "./grants/read-lease.ts";
 import { wantReadLease } from "./grants/leases.ts";
 import { inheritEnded, watchExistingRing } from "./grants/tick-memory.ts";
+import { onRoster, resendRoster, sendRoster } from "./recovery/dormant-peers.ts";
 import { isOnlyRestored, keepsState } from "./recovery/kept-states.ts";
 import { noteStateOf } from "./recovery/later-state.ts";
 import { mayKeepState } from "./ring-state.ts";
@@ -112,6 +113,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
 export function onRingMessage(step: RingStep, from: string, message: RingMessage): void {
   const { ring } = step;
   const { lead } = ring.role;
+  if (message.type === "dormant") return onRoster(step, from, message);
   const rule = "rule" in message ? message.rule : "";
   const isAlike = rule === "" || rule === String(ring.rule);
   noteSender(ring, from, rule !== "" && ring.role.leader === undefined && step.cluster.isLarge);
@@ -163,6 +165,7 @@ export function onNotice(step: RingStep, { leaderName, term }: Notice): void {
 
 export function onMemberUp(step: RingStep, name: string): void {
   const { lead } = step.ring.role;
+  resendRoster(step.ring, name);
   if (lead === undefined) return reconsider(step);
   markDue(lead);
   if (step.cluster.participates(name) && !lead.followers.has(name)) announceTo(step, [name]);
@@ -217,6 +220,7 @@ export function advance(step: RingStep): void {
     setElectionTimer(ring, NEVER);
     return;
   }
+  sendRoster(step);
   const result = countAnswers(step);
   if (result !== undefined) winElection(step, ring.role.election as Election, result);
   if (step.now >= ring.campaignAt) campaign(step);

@@ -6,7 +6,7 @@
  * writable type.
  * @module
  */
-import { NEVER } from "../../../core/kernel/index.ts";
+import { LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
 import { NO_POSITION, ringKindOf } from "./replicated-state.ts";
@@ -73,6 +73,8 @@ export interface RingState
   readonly wallOrigin: number;
   /** Owner: `arbiter/`. */
   readonly arbitration: Arbitration;
+  /** Owner: `recovery/dormant-peers.ts`. */
+  readonly rosters: Rosters;
   /** Owner: `group/voter-state.ts`. Other files request a write with `persist`. */
   readonly disk: Disk;
   /** The outgoing messages, in order. Each message waits until `count` changes are on disk. */
@@ -179,6 +181,12 @@ export interface RecoveryFindings {
    * history id.
    */
   sighted: { readonly name: string; readonly historyId: number } | undefined;
+}
+
+/** The rosters that members with a dormant ring exchange, by the name of the other member. */
+interface Rosters {
+  readonly sent: Map<string, string>;
+  readonly received: Map<string, readonly string[]>;
 }
 
 /** Evidence of a recovery that took place without this node. Owner: `recovery/later-state.ts`. */
@@ -538,6 +546,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     obstacle: undefined,
     sighted: undefined,
     laterState: undefined,
+    rosters: { sent: new LazyMap(), received: new LazyMap() },
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: {
       isUsed: command.hasDisk,

@@ -6,6 +6,7 @@
  *     leader        announce ──▶ ◀── enrol, then wish, claim, release
  *                   publish, heartbeat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
  *     any member    notice of a leader ──▶ ◀── noticed
+ *                   dormant ──▶
  *     operator      dismiss ──▶ ◀── dismissed
  *
  * @see docs/protocols/agreement.md
@@ -149,6 +150,14 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly crashed?: CrashedState | undefined;
   /** The history id and term of the announcement that named the witnesses, if there was one. */
   readonly announcedIn?: HistoryTerm | undefined;
+}
+
+/** Says that the sender has the ring open, and knows of no leader. See `dormant-peers.ts`. */
+export interface DormantRing extends OfTerm<"dormant"> {
+  /** The sender and the listed members that it knows, in the order of their names. */
+  readonly roster: readonly string[];
+  /** Whether the sender lacks the receiver's roster. */
+  readonly wantsReply: boolean;
 }
 
 export type HistoryTerm = Pick<StatePosition, "historyId" | "term">;
@@ -331,6 +340,7 @@ export type RingMessage =
   | VoteRequest
   | RingStatus
   | RingAnnouncement
+  | DormantRing
   | FollowerMessage
   | LeaderMessage;
 
@@ -620,6 +630,11 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   // The directory uses the kinds 48 to 53.
   channelMessage<NoticeMulticast>(channel, 54, "notice", { id: count, reach: place, notice }),
   channelMessage<NoticeAck>(channel, 55, "noticed", { id: count, sum: place }),
+  channelMessage<DormantRing>(channel, 56, "dormant", {
+    ...head,
+    roster: names,
+    wantsReply: bool(),
+  }),
 ];
 
 /**

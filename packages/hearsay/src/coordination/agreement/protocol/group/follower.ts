@@ -13,6 +13,7 @@ import {
 } from "../grants/follower-leases.ts";
 import { endRetirement, refuseClaim, reportedClaimOf, reviewClaims } from "../grants/own-claims.ts";
 import { adoptMemory, dropCommittedTicks } from "../grants/tick-memory.ts";
+import { forgetRosters } from "../recovery/dormant-peers.ts";
 import { reportLostPredecessor, stopAwaiting } from "../recovery/findings.ts";
 import { isKeptOnDisks } from "../recovery/kept-states.ts";
 import { noteChange } from "../recovery/later-state.ts";
@@ -120,6 +121,7 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
   enterTerm(ring, term);
   adoptMemory(step, memoryMs);
   stopAwaiting(ring);
+  forgetRosters(ring);
   step.cluster.crashedStates.delete(ring.name);
   forgetAttempts(ring);
   step.relink(leader);

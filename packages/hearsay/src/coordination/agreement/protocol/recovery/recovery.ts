@@ -29,6 +29,7 @@ import type { ElectionFindings } from "./findings.ts";
 import { isOnlyRestored } from "./kept-states.ts";
 import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
+import { isOnlyDormant } from "./dormant-peers.ts";
 import { isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
 import { namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
 
@@ -223,8 +224,9 @@ function bootstrap(
   );
   if (names.length === 0) {
     const loss = lost ?? dismissedDisks(facts);
-    const obstacle =
-      bootstrapObstacle(facts, election) ?? seedObstacle(facts, election.answers.size);
+    const unanswered = bootstrapObstacle(facts, election);
+    const isBlocked = unanswered !== undefined && !isOnlyDormant(facts, election, unanswered);
+    const obstacle = isBlocked ? unanswered : seedObstacle(facts, election.answers.size);
     return proceed("new ring", { type, loss }, obstacle);
   }
   // All voters of the ring are gone, but they may have admitted other members first.
