@@ -81,6 +81,20 @@ test.for([
   },
 );
 
+test.for([
+  { seats: [1, 2], plannedAt: 2500, campaignAt: 1500 },
+  { seats: [1, 2], plannedAt: 1000, campaignAt: 1000 },
+  { seats: [2], plannedAt: 9000, campaignAt: 9000 },
+])(
+  "only a listed voter tries again as soon as it may take over: $seats, planned for $plannedAt ms",
+  ({ seats, plannedAt, campaignAt }) => {
+    const step = candidate();
+    step.ring.campaignAt = plannedAt as Instant;
+    read(step, { ...OF_B, seats });
+    expect(step.ring.campaignAt).toBe(campaignAt);
+  },
+);
+
 test("after an outage, an unlisted voter touches the record, and lets the listed voters go first", () => {
   const step = candidate();
   const record = { ...OF_B, seats: [2] };

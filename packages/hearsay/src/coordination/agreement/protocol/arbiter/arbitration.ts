@@ -13,9 +13,10 @@
  * of the number of members and locks.
  * @module
  */
-import { later } from "../../../../core/kernel/index.ts";
+import { earlier, later } from "../../../../core/kernel/index.ts";
 import type { ArbiterAnswer } from "../events.ts";
 import { confirmRound } from "../grants/leases.ts";
+import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { isSilent } from "../consensus/follower-quorums.ts";
 import { recordSharing } from "./tick-rows.ts";
 import { drawTimed, statePositionOf } from "../ring-state.ts";
@@ -195,7 +196,12 @@ function tryTakeOver(step: RingStep): void {
   }
   const holder = ring.replicated?.members.find(({ run }) => run === leader?.run);
   const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
-  if (voterIds.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
+  const dueAt = later(seenAt, waitMs);
+  if (voterIds.length > 0 && !isInvited && !isVacant && now < dueAt) {
+    // The next regular attempt can come so late that the leases of healthy members expire.
+    if (isListed) setElectionTimer(ring, earlier(ring.campaignAt, dueAt));
+    return;
+  }
   const isGone = (voterId: number): boolean => {
     const member = ring.replicated?.members.find((one) => one.voterId === voterId);
     if (member === undefined) return true;
