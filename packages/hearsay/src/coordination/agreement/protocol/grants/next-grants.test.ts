@@ -148,6 +148,18 @@ test.for([false, true])(
   },
 );
 
+test.for(["is silent", "has not registered with the leader"])(
+  "a job that rebalances is not recalled from a holder that %s",
+  (how) => {
+    const step = new LedRing();
+    for (const name of "abc") step.claim(name, "job:x", { rebalances: true });
+    step.grant("c", "job:x");
+    if (how === "is silent") step.silence("c");
+    else step.lead.followers.delete("c");
+    expect(changesOf(step)).toStrictEqual({});
+  },
+);
+
 test.for(["answers a later round", "is silent for a heartbeat"])(
   "a try is refused when the holder %s",
   (how) => {

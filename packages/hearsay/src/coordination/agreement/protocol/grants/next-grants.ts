@@ -228,8 +228,12 @@ function resolveConflicts(
   }
   if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
     return grant;
-  const { follower, claim } = firstInQueue(step, grant.key, queue, grant.run);
-  return claim.rebalances && follower.run !== grant.run ? { ...grant, isRecalled: true } : grant;
+  const { key, run } = grant;
+  // The queue lacks a holder that is briefly silent, or has not registered with a new leader yet. A
+  // recall would abort the job, which would then return to the same member.
+  if (!queue.some(({ follower }) => follower.run === run)) return grant;
+  const { follower, claim } = firstInQueue(step, key, queue, run);
+  return claim.rebalances && follower.run !== run ? { ...grant, isRecalled: true } : grant;
 }
 
 function winnerOf(
