@@ -25,7 +25,7 @@ export function jobActions(node) {
         running = 0;
       };
       node.single("job", run, { policy });
-      cron = (await import(NODE_CRON)).createCoordinator(node);
+      cron = (await import(NODE_CRON)).createCoordinator(node, { policy });
     },
     running: () => running,
     runs: () => runs,

@@ -34,7 +34,7 @@ export interface ExtensionOptions {
   readonly key?: string;
   /**
    * Decides which side of a partition stores documents. Clients can edit on all sides.
-   * @default the arbiter of the node's `database`, or else "all"
+   * @default the arbiter of the node's `database`, or else "listed-majority"
    */
   readonly policy?: RingOptions["policy"];
 }

@@ -122,21 +122,24 @@ test("a node that closes stores its edits at once, also when its server ends as 
 });
 
 test.each(["pause", "cut"])("edits converge after a long %s, and are stored", async (fault) => {
-  await withEditors(async ({ editors, storage, cluster }) => {
-    const [a, b] = editors;
-    await Promise.all(editors.map((editor) => editor.open()));
-    if (fault === "cut") cluster.partition(["a"], ["b", "c"]);
-    else cluster.pause("a");
-    await cluster.sleep("20s");
-    b.type("b");
-    await b.store();
-    if (fault === "pause") cluster.resume("a");
-    a.type("a");
-    await a.store();
-    cluster.repair();
-    await cluster.until(() => editors.every((editor) => editor.text() === "ab"));
-    await cluster.until(() => storage.text() === "ab");
-  });
+  await withEditors(
+    async ({ editors, storage, cluster }) => {
+      const [a, b] = editors;
+      await Promise.all(editors.map((editor) => editor.open()));
+      if (fault === "cut") cluster.partition(["a"], ["b", "c"]);
+      else cluster.pause("a");
+      await cluster.sleep("20s");
+      b.type("b");
+      await b.store();
+      if (fault === "pause") cluster.resume("a");
+      a.type("a");
+      await a.store();
+      cluster.repair();
+      await cluster.until(() => editors.every((editor) => editor.text() === "ab"));
+      await cluster.until(() => storage.text() === "ab");
+    },
+    { policy: "all" },
+  );
 });
 
 test("an instance that was declared dead does not erase what another has stored and unloaded", async () => {
@@ -154,10 +157,10 @@ test("an instance that was declared dead does not erase what another has stored 
   });
 });
 
-test("with a policy, the smaller side of a cut stores only after the repair, and erases nothing", async () => {
-  const policy = "majority";
-  await withEditors(
-    async ({ editors: [a, b], storage, cluster }) => {
+test.each([{}, { policy: "majority" }] as const)(
+  "the smaller side of a cut stores only after the repair, and erases nothing: %j",
+  async (options) => {
+    await withEditors(async ({ editors: [a, b], storage, cluster }) => {
       await Promise.all([a.open(), b.open()]);
       cluster.partition(["a"], ["b", "c"]);
       await cluster.sleep("20s");
@@ -170,10 +173,9 @@ test("with a policy, the smaller side of a cut stores only after the repair, and
       cluster.repair();
       await stored;
       expect(storage.text()).toBe("ab");
-    },
-    { policy },
-  );
-});
+    }, options);
+  },
+);
 
 test("with a database, only one side of a partition stores by default", async () => {
   await withEditors(

@@ -2,8 +2,7 @@
  * Lets one instance at a time store a document.
  *
  * The lock is a singleton job that lasts for one store, and all such jobs share one ring.
- * `node.lock` is unsuitable because it requires a policy: with `"majority"` and two instances, the
- * survivor of a crash could no longer store anything.
+ * `node.lock` is unsuitable because it accepts neither the default policy nor `"all"`.
  * @module
  */
 import { createHash } from "node:crypto";

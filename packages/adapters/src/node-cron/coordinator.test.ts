@@ -46,7 +46,7 @@ test("each second has one run, whichever instance dies, stands still or comes ba
         });
       }
     });
-    await cluster.sleep("5s");
+    await cluster.until(() => runs.size >= 5);
     const first = Math.max(...runs.keys());
     await cluster.kill("ann");
     await cluster.sleep("10s");

@@ -61,6 +61,8 @@ export class Coordinator {
     // A coordinator that shares the ring may already have taken locks.
     if (!ring.allowsLocks) ring.group.isOnlyForTicks = true;
     ring.allowsLocks = true;
+    // Agree on the voters now, because an instance may be unreachable at the first tick.
+    if (ring.options.rule !== "all") ring.group.wake();
     this.#program = program;
     this.#ring = ring;
     this.#reloaded = ReloadedTasks.of(program.node, ring, this);

@@ -40,16 +40,13 @@ async function simulate(seed: number): Promise<{ runs: Run[]; fingerprint: strin
   }
 }
 
-test("a task runs once in each slot, and once on each side of a partition", async () => {
+test("a task runs once in each slot, also during a partition", async () => {
   const { runs } = await simulate(1);
   const runners = (second: number): string[] => {
     return runs.filter(({ slotMs }) => slotMs === 1000 * second).map(({ name }) => name);
   };
-  for (const second of [10, 20, 30, 40, 50, 160, 170, 180, 190]) {
+  for (let second = 10; second <= 190; second += 10) {
     expect(runners(second), `second ${second}`).toHaveLength(1);
-  }
-  for (const second of [90, 100, 110]) {
-    expect(runners(second).toSorted(), `second ${second}`).toEqual([expect.any(String), "cem"]);
   }
 });
 

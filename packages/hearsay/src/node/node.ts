@@ -760,8 +760,8 @@ export class HearsayNode<Metadata = unknown> {
    * Sends a request to the member that owns `key` in the ring `name`, and resolves with the
    * response. If the owner dies or changes before the handler has started, the request goes to the
    * next owner. The handler runs at most once, unless you set `retry`. Members without the handler
-   * are skipped, unless the ring has a policy other than `"all"`. Values are encoded as in
-   * `requestTo`, so a `Date` arrives as a string.
+   * are skipped, unless the ring uses a database or a `policy` other than `"all"`. Values are
+   * encoded as in `requestTo`, so a `Date` arrives as a string.
    * @throws RequestError as `requestTo` does; `ERR_NO_HANDLER` if no member can serve the key;
    *   `ERR_TIMEOUT` also if no owner can be reached in time
    * @throws HearsayError `ERR_NO_OWNER` if the ring's policy does not let this node assign owners;
@@ -1060,7 +1060,7 @@ export class HearsayNode<Metadata = unknown> {
   /** @internal Lets the agent keep rings open for as long as its clients are connected. */
   get openRings(): Pick<
     Rings,
-    "open" | "defaultPolicy" | "find" | "followed" | "acquire" | "release"
+    "open" | "inheritedPolicy" | "find" | "followed" | "acquire" | "release"
   > {
     return this.#life.subsystems.need("rings");
   }

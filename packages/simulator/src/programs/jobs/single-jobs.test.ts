@@ -70,7 +70,7 @@ test("on a planned move, the old run ends before the new one starts", async () =
 });
 
 test("each side of a cut network runs the job, and one run ends after the repair", async () => {
-  const { cluster, runner } = await start(3);
+  const { cluster, runner } = await start(3, { policy: "all" });
   const first = runner();
   const others = ["a", "b", "c"].filter((name) => name !== first);
   cluster.partition([first], others);

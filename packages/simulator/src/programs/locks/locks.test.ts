@@ -210,13 +210,13 @@ test("a map whose only holder has crashed is listed as halted, until that is rem
   });
 });
 
-test("without a policy, a ring with jobs and ticks sends nothing at rest", async () => {
+test('under "all", a ring with jobs and ticks sends nothing at rest', async () => {
   const handle = vi.spyOn(AgreementProtocol.prototype, "handle");
   onTestFinished(() => handle.mockRestore());
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.form(["a", "b", "c"], {}, (node) => {
-    node.single("x", () => {});
-    void node.ring("cron").once("first");
+    node.single("x", () => {}, { policy: "all" });
+    void node.ring("cron", { policy: "all" }).once("first");
   });
   const messages = (): unknown[] => handle.mock.calls.filter(([{ type }]) => type === "message");
   await cluster.sleep("5s");

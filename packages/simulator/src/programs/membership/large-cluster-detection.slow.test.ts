@@ -41,6 +41,7 @@ test("a job and all keys move within 40 s when 30 members drop to 3", async () =
     const nodes = await cluster.form(names, {}, (node) => {
       node.on("trouble", () => {});
       node.handle("cart", () => node.name);
+      node.ring("mail", { policy: "all" });
       node.single("mail", ({ signal }) => {
         runners.add(node.name);
         return new Promise((resolve) => signal.addEventListener("abort", resolve));

@@ -99,13 +99,10 @@ export class HeldRings {
    */
   holdExclusive(name: string, query: RingQuery, isForLocks = false): ReturnType<HeldRings["hold"]> {
     const asked = ringOptionsOf(query);
-    const open = this.#node.openRings.find(name)?.options.policy ?? "all";
-    if (open !== "all" && Object.keys(asked).length === 0) return this.hold(name, {});
-    return this.hold(
-      name,
-      { policy: open === "all" ? this.#exclusivePolicy(name) : open, ...asked },
-      isForLocks,
-    );
+    const open = this.#node.openRings.find(name)?.options;
+    if (open?.isStrict === true && Object.keys(asked).length === 0) return this.hold(name, {});
+    const inherited = open?.isStrict === true ? open.policy : this.#exclusivePolicy(name);
+    return this.hold(name, { policy: inherited, ...asked }, isForLocks);
   }
 
   /**
@@ -138,7 +135,6 @@ export class HeldRings {
   }
 
   #exclusivePolicy(name: string): RingPolicy {
-    const ofNode = this.#node.openRings.defaultPolicy(name);
-    return ofNode === "all" ? "majority" : ofNode;
+    return this.#node.openRings.inheritedPolicy(name) ?? "majority";
   }
 }

@@ -34,7 +34,7 @@ import { activeTrace } from "../../../runtime/options/tracing.ts";
 
 /** The parts of a `Ring` that requests need. */
 export interface KeyOwners {
-  readonly options: { readonly policy: unknown };
+  readonly options: { readonly isStrict: boolean };
   owner(key: string): string;
   owners(key: string, count: number): string[];
   servesKey(key: string): boolean;
@@ -447,10 +447,10 @@ export class NodeRequests implements Subsystem {
 
 /**
  * Whether a request may be passed on to the next member in the preference list. That is not allowed
- * with a policy other than `all`, which promises that only the owner acts for a key.
+ * in a strict ring, which promises that only the owner acts for a key.
  */
 function passesKeysOn(ring: KeyOwners): boolean {
-  return ring.options.policy === "all";
+  return !ring.options.isStrict;
 }
 
 function streamOf(open: OpenRequest | undefined): AnswerStream<unknown> | undefined {

@@ -92,8 +92,8 @@ describe("opening", () => {
     expect(node.commands).toEqual([]);
   });
 
-  test("without a policy, the first claim starts agreement, which then needs a leader", async () => {
-    const { node, group, claim } = setUp({});
+  test('under "all", the first claim starts agreement, which then needs a leader', async () => {
+    const { node, group, claim } = setUp({ policy: "all" });
     expect(group.isHalted).toBe(false);
     await Promise.all([claim(), claim()]);
     expect([node.sent("open"), group.isHalted]).toMatchObject([

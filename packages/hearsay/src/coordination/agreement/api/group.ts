@@ -91,12 +91,18 @@ const NOT_READ: Halt = {
   missing: [],
 };
 
+/** The further remedies for a halt of a ring whose policy the program has not chosen. */
+const DEFAULT_POLICY_CURE =
+  'Without a policy, jobs and ticks need a majority. To tolerate the loss of an instance, run at least three instances, or give the nodes a PostgreSQL database. If the work may run twice, pass policy: "all"';
+
 export class Group {
   readonly name: string;
   readonly options: ResolvedRingOptions;
   readonly skipped: SkippedTicks;
   /** Set by a user of the ring that needs nothing but `ring.once`. */
   isOnlyForTicks = false;
+  /** Whether a member has had this ring open with another policy, as during a deployment. */
+  hasMetOtherPolicy = false;
   readonly #groups: GroupContext;
   /** The vote file, or `undefined` if this node keeps its votes in the ring only in memory. */
   readonly #file: VoterFile | undefined;
@@ -104,7 +110,7 @@ export class Group {
   readonly #watchers = new Set<() => void>();
   #beforeRetiring: () => void = noop;
   #phase: "new" | "loading" | "open" | "closed" = "new";
-  /** Without a policy, agreement starts only with the first claim. */
+  /** Unless the ring is strict, agreement starts only with the first claim. */
   #isDormant: boolean;
   /** Whether this node is draining and has asked to leave the view. It still follows the leader. */
   #hasSteppedDown = false;
@@ -157,6 +163,11 @@ export class Group {
     return this.#phase === "closed";
   }
 
+  /** Whether agreement has not started, because no member has used the ring for exclusive work. */
+  get isDormant(): boolean {
+    return this.state?.isDormant ?? this.#isDormant;
+  }
+
   /** Whether `claim` would throw. */
   get isFull(): boolean {
     return this.#claims.size >= MAX_CLAIMS;
@@ -196,10 +207,12 @@ export class Group {
   }
 
   get isHalted(): boolean {
-    const { state } = this;
-    if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
-    if (this.options.rule !== "all") return !this.mayAct;
-    return state?.role.leader === undefined && this.isEligible;
+    if (this.isClosed || this.isDormant) return false;
+    const { isStrict, rule } = this.options;
+    if (isStrict) return !this.mayAct;
+    // Keys need no agreement here, so a node without the ring's tags waits for nothing.
+    if (!this.isEligible) return false;
+    return rule === "all" ? this.state?.role.leader === undefined : !this.mayAct;
   }
 
   /**
@@ -217,7 +230,10 @@ export class Group {
     const { state } = this;
     const { host, clock } = this.#groups;
     const halt = state && host.running?.agreement.haltOf(state, clock.now());
-    return halt ?? notJoined(host.running?.seeds);
+    if (halt === undefined) return notJoined(host.running?.seeds);
+    const { isStrict, rule } = this.options;
+    if (isStrict || rule === "all") return halt;
+    return { ...halt, cure: `${halt.cure}. ${DEFAULT_POLICY_CURE}` };
   }
 
   /**
@@ -296,7 +312,7 @@ export class Group {
     return claim;
   }
 
-  /** Starts agreement, even if the ring has no policy. */
+  /** Starts agreement, if the ring is dormant. */
   wake(): void {
     if (!this.#isDormant) return;
     this.#isDormant = false;
@@ -350,6 +366,10 @@ export class Group {
       case "ringChanged":
         for (const watcher of this.#watchers) watcher();
         return;
+      case "ringRuleDiffers":
+        if (this.hasMetOtherPolicy) return;
+        this.hasMetOtherPolicy = true;
+        return this.deliver({ type: "ringChanged", ring: this.name });
       case "claimGranted":
         return this.#grant(event.id, event.token);
       case "claimEnded":
@@ -383,16 +403,17 @@ export class Group {
   /**
    * Opens the ring unless that could cause a split brain. A node that reaches no seed may be
    * partitioned, and must not act alone. Opening is still safe with an arbiter, with a list of all
-   * instances, or with a saved state that needs other voters.
+   * instances, or with a saved state that needs other voters. A ring that is not strict opens too,
+   * so that the first instance of a cluster runs its jobs; silent seeds still block its bootstrap.
    */
   #openIfSafe(saved: Uint8Array | undefined): void {
     const { host, readiness } = this.#groups;
-    const { rule } = this.options;
+    const { rule, isStrict } = this.options;
     if (host.running === undefined) return;
     const { agreement, membership } = host.running;
     const isSafe =
       readiness.by !== "alone" ||
-      rule === "all" ||
+      !isStrict ||
       rule === "arbiter" ||
       agreement.cluster.instances.isExpected ||
       (saved !== undefined && needsOtherVoters(membership.local.name, this.name, rule, saved));

@@ -20,7 +20,7 @@ describe("leaving", () => {
     const { groups, rings, clock } = node;
     node.open();
     rings.open("dormant", {});
-    rings.open("awake", {}).group.wake();
+    rings.open("awake", { policy: "all" }).group.wake();
     const left = clock.timed(groups.leave());
     expect([
       node.sent("close").length,

@@ -12,7 +12,7 @@ import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.t
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
-import { arbiterOf, resolveRingOptions } from "./ring-options.ts";
+import { arbiterOf, policyName, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
@@ -149,17 +149,14 @@ export class Groups implements Subsystem {
    * @param isDormant Whether agreement starts only when `wake` is called or another member uses the
    * ring.
    */
-  open(
-    name: string,
-    options: ResolvedRingOptions,
-    isDormant: boolean = options.rule === "all",
-  ): Group {
+  open(name: string, options: ResolvedRingOptions, isDormant: boolean = !options.isStrict): Group {
     const { host, clock } = this;
-    const { rule } = options;
+    const { rule, isStrict } = options;
     this.#sweep();
     const before = this.#entries.get(name);
     const trouble: ReportTrouble = (error, lasting) => host.trouble(error, lasting);
-    const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
+    // A ring waits for a voter with a disk even after its exit, so the program must ask for that.
+    const hasVotes = isStrict && rule !== "arbiter" && options.locks !== "standby";
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
     const choice = this.#arbiterChoice(options);
     const current = (): Group | undefined => this.#entries.get(name)?.group;
@@ -397,7 +394,8 @@ export class Groups implements Subsystem {
       case "ringCopied":
         return this.#reportCopy(ring, event.member);
       case "ringRuleDiffers":
-        return this.#reportRule(entry, event.member, event.rule);
+        this.#reportRule(entry, event.member, event.rule);
+        return entry.group.deliver(event);
       default:
         entry.group.deliver(event);
     }
@@ -448,11 +446,11 @@ export class Groups implements Subsystem {
     if (otherRules.has(rule)) return;
     otherRules.add(rule);
     const own = String(group.options.rule);
-    const ours = group.options.claimsRows ? "the database" : own;
+    const ours = group.options.claimsRows ? "the database" : policyName(group.options.policy);
     const theirs = rule === "arbiter" ? "a database or an arbiter" : `the policy ${rule}`;
     const message =
       `${member} has ring ${group.name} open with ${theirs}, and this node with ${ours}. ` +
-      "The members that opened the ring later wait until the others have closed it. Set the same policy on all nodes";
+      "The members that opened the ring later wait until the others have closed it. Unless a deployment is changing the policy, set the same policy on all nodes";
     const details = { option: "policy", expected: own, received: rule };
     this.host.trouble(new HearsayError("ERR_OPTION", message, details));
   }

@@ -36,14 +36,22 @@ export interface RingOptions {
    * `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`, each
    * side with at least three members; and with `{ arbiter }`, the side that the arbiter chooses.
    * See docs/advanced/quorums.md.
-   * @default "all", or the database's arbiter if the node has a `database`
+   * @default the database's arbiter if the node has a `database`; otherwise "listed-majority" for
+   * jobs and ticks, and "all" for keys
    */
   readonly policy?: RingPolicy;
 }
 
 export interface ResolvedRingOptions extends OwnerRules {
+  /** The policy of the ring's agreement, and thus of its jobs, locks and ticks. */
   readonly policy: RingPolicy;
   readonly rule: QuorumRule;
+  /**
+   * Whether the program or its database has chosen a policy that can exclude a side of a partition.
+   * Only a strict ring leases its keys, grants locks and stores its votes. In any other ring, keys
+   * follow the member list, and agreement starts with the first job or tick.
+   */
+  readonly isStrict: boolean;
   /** This node's role in a ring that a lock has opened. Such a ring accepts standby voters. */
   readonly locks?: "user" | "standby";
   /** Set if the arbiter is the node's database, which then also stores the ticks. */
@@ -93,20 +101,35 @@ export const RING_OPTIONS: OptionTable<Resolved<RingOptions>> = callOptionTable<
   { group: "ring" },
 );
 
-/** @throws HearsayError `ERR_OPTION` */
+/**
+ * @param inherited the policy of a ring whose options have none, such as the database's arbiter
+ * @throws HearsayError `ERR_OPTION`
+ */
 export function resolveRingOptions(
   options: RingOptions,
-  defaultPolicy: RingPolicy = "all",
+  inherited?: RingPolicy,
 ): ResolvedRingOptions {
-  const { tags = {}, weightTag, policy = defaultPolicy } = RING_OPTIONS.resolve(asObject(options));
+  const {
+    tags = {},
+    weightTag,
+    policy: chosen = inherited,
+  } = RING_OPTIONS.resolve(asObject(options));
+  const policy = chosen ?? "listed-majority";
+  const isStrict = chosen !== undefined && chosen !== "all";
   const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
   const rule = ruleOf(policy);
-  const fingerprint = JSON.stringify([sorted, weightTag, rule]);
+  const fingerprint = JSON.stringify([sorted, weightTag, chosen ? policyName(chosen) : "default"]);
   const own = typeof policy === "object" ? { ...policy } : policy;
-  return { tags: new Map(sorted), weightTag, policy: own, rule, fingerprint };
+  return { tags: new Map(sorted), weightTag, policy: own, rule, isStrict, fingerprint };
 }
 
-export function arbiterOf(policy: RingPolicy): Arbiter | undefined {
+/** Returns a policy as a string, such as `listed-majority`, `arbiter` or `quorum 3`. */
+export function policyName(policy: RingPolicy): string {
+  if (typeof policy === "string") return policy;
+  return "arbiter" in policy ? "arbiter" : `quorum ${policy.quorum}`;
+}
+
+export function arbiterOf(policy: RingPolicy | undefined): Arbiter | undefined {
   return typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
 }
 
@@ -129,9 +152,9 @@ export function checkSameRing(
   name: string,
   open: ResolvedRingOptions,
   asked: RingOptions,
-  defaultPolicy: RingPolicy,
+  inherited: RingPolicy | undefined,
 ): void {
-  const { fingerprint } = resolveRingOptions(asked, defaultPolicy);
+  const { fingerprint } = resolveRingOptions(asked, inherited);
   if (Object.keys(asked).length === 0 || fingerprint === open.fingerprint) return;
   const message = `ring ${name} is already open with different options: use the same options, or another name`;
   const details = { option: "options", expected: open.fingerprint, received: fingerprint };

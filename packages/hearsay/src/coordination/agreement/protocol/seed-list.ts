@@ -51,6 +51,11 @@ export class SeedList {
     return this.waitEndsAt !== -Infinity;
   }
 
+  /** Whether this node knows the addresses of other seeds, but has met no member. */
+  get isAlone(): boolean {
+    return this.waitEndsAt === NEVER && this.addresses.size > 0;
+  }
+
   /** The time when the next call is due. */
   get deadline(): Instant {
     return this.calling.size === 0 ? NEVER : later(this.calledAt, CALL_MS);

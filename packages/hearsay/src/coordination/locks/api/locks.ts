@@ -213,24 +213,26 @@ export class Locks implements Subsystem {
     const rings = this.#rings;
     const open = rings.find(ring);
     const { options: known, allowsLocks } = open ?? {};
-    const chosen = policy ?? known?.policy ?? rings.defaultPolicy(ring);
-    if (chosen === "all" && allowsLocks !== true) {
+    // The default policy of jobs is not enough for a lock, which needs an explicit choice.
+    const ofRing = known?.isStrict === true || known?.policy === "all" ? known.policy : undefined;
+    const chosen = policy ?? (known ? ofRing : rings.inheritedPolicy(ring));
+    if ((chosen ?? "all") === "all" && allowsLocks !== true) {
       const expected = "a policy that lets only one side of a partition act";
       const remedy =
         'Give the node a database, such as postgres(pool) from "hearsay/postgres", and leave out the policy. Without a database, use "majority" with at least three instances';
-      throw optionError("policy", expected, policy ?? known?.policy, remedy);
+      throw optionError("policy", expected, policy ?? ofRing, remedy);
     }
     // Skip the comparison with the ring's options if possible, because it costs more than a claim.
-    const isAsBefore = tags === undefined && chosen === known?.policy;
+    const isAsBefore = tags === undefined && chosen === ofRing;
     if (open !== undefined && isAsBefore && this.#acquired.has(open)) return open.group;
     // Options that the call leaves out come from the open ring.
     const { tags: knownTags = [], weightTag } = known ?? {};
-    const asked = { policy: chosen, tags: tags ?? Object.fromEntries(knownTags) };
-    const acquired = rings.acquire(
-      ring,
-      weightTag === undefined ? asked : { ...asked, weightTag },
-      true,
-    );
+    const asked = {
+      tags: tags ?? Object.fromEntries(knownTags),
+      ...(chosen !== undefined && { policy: chosen }),
+      ...(weightTag !== undefined && { weightTag }),
+    };
+    const acquired = rings.acquire(ring, asked, true);
     this.#acquired.add(acquired);
     return acquired.group;
   }

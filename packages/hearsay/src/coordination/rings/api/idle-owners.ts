@@ -98,7 +98,7 @@ export class IdleOwners {
     ring.use[use] = true;
     if (ring.name === DEFAULT_RING) this.#hasRingClients ||= use === "asksIsMine";
     if (this.#rings.find(ring.name) !== ring || ring.use.isReported) return;
-    if (ring.use.asksIsMine && ring.options.rule === "all") {
+    if (ring.use.asksIsMine && !ring.options.isStrict) {
       this.#watches.set(ring.name, { ring, findings: new Map() });
       this.#checkAt(this.#rings.clock.now() + STABLE_MS);
     }

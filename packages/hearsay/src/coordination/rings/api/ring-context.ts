@@ -42,7 +42,7 @@ export interface RingUse {
 /** The part of a `Ring` that the check for idle owners needs. */
 export interface UsedRing {
   readonly name: string;
-  readonly options: { readonly rule: unknown };
+  readonly options: { readonly isStrict: boolean };
   readonly members: readonly string[];
   readonly use: RingUse;
 }

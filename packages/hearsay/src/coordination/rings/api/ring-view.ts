@@ -3,6 +3,7 @@
  * @module
  */
 import type { Group } from "../../agreement/api/group.ts";
+import { policyName } from "../../agreement/api/ring-options.ts";
 
 /** Why a ring or a job is unavailable on this node. */
 export interface RingHalt {
@@ -27,7 +28,8 @@ export interface RingView {
   readonly name: string;
   /**
    * The ring's policy as a string, such as `all`, `majority`, `listed-majority`, `oldest`, `none`,
-   * `arbiter` or `quorum 3`.
+   * `arbiter` or `quorum 3`. A ring without a policy or a database shows `all` while it only assigns
+   * keys, and `listed-majority` once it has jobs or ticks.
    */
   readonly policy: string;
   /**
@@ -41,13 +43,17 @@ export interface RingView {
   readonly halt: RingHalt | undefined;
 }
 
+/** Returns the name of the policy that is in effect. */
+export function policyOf({ options, isDormant }: Group): string {
+  return isDormant && !options.isStrict ? "all" : policyName(options.policy);
+}
+
 export function ringViewOf(group: Group, forMs: number): RingView {
-  const { name, options, state } = group;
+  const { name, state } = group;
   const voters = state?.replicated?.members.filter(({ isVoter }) => isVoter) ?? [];
-  const rule = typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule;
   return {
     name,
-    policy: options.policy === "listed-majority" ? options.policy : rule,
+    policy: policyOf(group),
     coordinator: state?.role.leader,
     voters: voters.map((voter) => voter.name),
     halt: group.isHalted ? { ...group.halt, forMs } : undefined,

@@ -37,7 +37,7 @@ import { HaltWatch } from "./halt-watch.ts";
 import type { OwnHalt } from "./ring-context.ts";
 import { LeasedViewSource } from "./leased-view-source.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
-import { ringViewOf } from "./ring-view.ts";
+import { policyOf, ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
 import type { RingContext, RingUse } from "./ring-context.ts";
 
@@ -86,8 +86,8 @@ export class Ring {
   /** @internal */
   readonly options: ResolvedRingOptions;
   /**
-   * Whether locks are allowed under the policy `all`, where each side of a partition can grant the
-   * same lock. The node-cron adapter sets this.
+   * Whether locks are allowed although the ring is not strict, so that both sides of a partition
+   * may grant the same lock. The node-cron adapter sets this.
    * @internal
    */
   allowsLocks = false;
@@ -100,12 +100,12 @@ export class Ring {
   };
   readonly #rings: RingContext;
   readonly #group: Group | undefined;
-  /** With a policy, the owners come from the agreed view. */
+  /** In a strict ring, the owners come from the agreed view. */
   readonly #leased: LeasedViewSource | undefined;
   readonly #watch: HaltWatch;
   readonly #emitter: Emitter<RingChange>;
   readonly #ready = new Latch();
-  /** Without a policy, the owners come from the members that the node sees. */
+  /** In any other ring, the owners come from the members that the node sees. */
   #seen: CurrentOwners = { view: NO_VIEW, earlier: [] };
   #isSeenStale = true;
   /** The owners at the time when watchers were last notified. */
@@ -120,8 +120,7 @@ export class Ring {
     this.options = options;
     this.#rings = rings;
     this.#group = group;
-    this.#leased =
-      group && options.rule !== "all" ? new LeasedViewSource(group, rings.self) : undefined;
+    this.#leased = group && options.isStrict ? new LeasedViewSource(group, rings.self) : undefined;
     this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
     this.#emitter = new Emitter(
       (error) => rings.host.threw("a watcher of a ring", error),
@@ -136,7 +135,9 @@ export class Ring {
 
   /**
    * Resolves when this node can assign owners for the first time. That requires that the node has
-   * joined its cluster or is its first node, and that the policy lets the node work.
+   * joined its cluster or is its first node, and that the policy lets the node work. It also
+   * resolves while other members have the ring open with another policy, so that a deployment can
+   * replace them; the node assigns no owners until they have closed the ring.
    * @throws HearsayError `ERR_STATE` if the node stops first; the signal's reason if the signal
    *   aborts
    */
@@ -258,7 +259,11 @@ export class Ring {
 
   #inspect(): string {
     const state = this.#isEnded ? "closed" : "open";
-    return inspection("Ring", { name: this.name, state, policy: this.options.rule });
+    return inspection("Ring", {
+      name: this.name,
+      state,
+      policy: this.#group && policyOf(this.#group),
+    });
   }
 
   /** @internal The agreement group of the ring's members. */
@@ -302,6 +307,7 @@ export class Ring {
     const { rule } = this.options;
     if (typeof rule === "number" && !this.#isWarned) this.#checkQuorum(rule);
     this.#watch.set(this.#group?.isHalted === true);
+    if (this.#group?.hasMetOtherPolicy === true) this.#ready.resolve();
     const before = this.#notified;
     const now = this.#current();
     if (now === before) return;
@@ -322,7 +328,7 @@ export class Ring {
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
     const owned = this.#current();
-    // A ring with a policy needs no check for a pause, because its lease expires during the pause.
+    // A strict ring needs no check for a pause, because its lease expires during the pause.
     const isAway = this.#leased === undefined && this.#rings.joinTime.isAway;
     return isAway ? PAUSED : ownerIn(owned, this.#rings.self, key);
   }

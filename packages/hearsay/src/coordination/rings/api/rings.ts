@@ -156,11 +156,11 @@ export class Rings implements Subsystem {
   }
 
   /**
-   * The policy of a ring that is opened without a policy. The ring of map updates does not default
-   * to the database, because in-memory maps must not depend on it.
+   * The policy that a ring gets from the node if its options have none. The ring of map updates does
+   * not use the database, because in-memory maps must not depend on it.
    */
-  defaultPolicy(name: string): RingPolicy {
-    return name === UPDATE_REQUESTS ? "all" : (this.#databasePolicy ?? "all");
+  inheritedPolicy(name: string): RingPolicy | undefined {
+    return name === UPDATE_REQUESTS ? "all" : this.#databasePolicy;
   }
 
   /** The ring of this name, if it is open. */
@@ -270,18 +270,18 @@ export class Rings implements Subsystem {
   #opened(name: string, options: RingOptions, isForLocks = false): OpenRing {
     checkRingName(name);
     const known = this.#open.get(name);
-    const defaultPolicy = this.defaultPolicy(name);
+    const inherited = this.inheritedPolicy(name);
     if (known === undefined) {
-      const resolved = resolveRingOptions(options, defaultPolicy);
+      const resolved = resolveRingOptions(options, inherited);
       const { rule, tags, policy } = resolved;
-      if (rule === "arbiter" && arbiterOf(policy) === arbiterOf(defaultPolicy)) {
+      if (rule === "arbiter" && arbiterOf(policy) === arbiterOf(inherited)) {
         return this.#make(name, { ...resolved, claimsRows: true });
       }
       const takesStandbys =
         isForLocks && tags.size === 0 && (rule === "majority" || rule === "oldest");
       return this.#make(name, takesStandbys ? { ...resolved, locks: "user" } : resolved);
     }
-    checkSameRing(name, known.ring.options, options, defaultPolicy);
+    checkSameRing(name, known.ring.options, options, inherited);
     return known;
   }
 

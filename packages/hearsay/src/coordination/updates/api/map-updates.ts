@@ -15,7 +15,7 @@ import type { HostedMaps, NodeMapHost } from "../../../gossip/maps/protocol/inde
 import { GROUP_PREFIX, UPDATES } from "../protocol/index.ts";
 import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
 import type { AskedUpdate, HostTime, UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
-import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
+import { policyName, resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { HandlerRefusal } from "../../../cluster/requests/api/handlers.ts";
 import type { CancellableRequest } from "../../../cluster/requests/api/handlers.ts";
@@ -51,7 +51,7 @@ export class MapUpdates {
   readonly #entries = new LazyMap<string, Entry>();
   readonly #calls = new LazyMap<number, OpenCall>();
   #count = 0;
-  #options: ResolvedRingOptions = resolveRingOptions({});
+  #options: ResolvedRingOptions = resolveRingOptions({ policy: "all" });
 
   constructor(node: UpdatingNode, host: NodeMapHost, hosted: HostedMaps) {
     this.#node = node;
@@ -99,8 +99,8 @@ export class MapUpdates {
     const entry = this.#entries.get(store) as Entry;
     if (entry.policy?.fingerprint === policy.fingerprint) return;
     if (entry.policy !== undefined) {
-      const expected = `${entry.policy.rule}, with which the map was opened`;
-      throw optionError("policy", expected, policy.rule);
+      const expected = `${policyName(entry.policy.policy)}, with which the map was opened`;
+      throw optionError("policy", expected, policyName(policy.policy));
     }
     entry.policy = policy;
     this.#rejoin(entry);
@@ -296,11 +296,9 @@ export class MapUpdates {
   }
 
   #readOptions(): void {
-    const { tags, policy } = this.#node.rings.find(UPDATE_REQUESTS)?.options ?? {};
+    const { tags = [], policy = "all" } = this.#node.rings.find(UPDATE_REQUESTS)?.options ?? {};
     // Weights are dropped, because one replica owns all keys.
-    const options = resolveRingOptions(
-      tags === undefined ? {} : { tags: Object.fromEntries(tags), policy: policy ?? "all" },
-    );
+    const options = resolveRingOptions({ tags: Object.fromEntries(tags), policy });
     if (options.fingerprint === this.#options.fingerprint) return;
     this.#options = options;
     for (const entry of this.#entries.values()) if (entry.policy === undefined) this.#rejoin(entry);

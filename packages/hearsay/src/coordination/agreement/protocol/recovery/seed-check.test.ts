@@ -57,10 +57,24 @@ test.for<[QuorumRule | "listed-majority", boolean, boolean, boolean]>([
 ])("with the policy %s, a node calls: %s, waits: %s, counts: %s", ([policy, ...expected]) => {
   const step = withSeeds(new LedRing(policy === "listed-majority" ? "majority" : policy), "9");
   step.ring.dropsUnlisted = policy === "listed-majority";
+  step.cluster.seeds.startWait(step.now);
   const election = step.election({ a: {} });
   const counts = seedObstacle(step, election.answers.size) !== undefined;
   expect([callsSeeds(step), isTooEarly(step, election), counts]).toEqual(expected);
 });
+
+test.for<[string, boolean, string[], boolean]>([
+  ["majority", false, ["9"], true],
+  ["listed-majority", true, ["9"], false],
+  ["listed-majority and no resolved seed", true, [], true],
+])(
+  "with %s, a node that has met no member may have to wait for a call",
+  ([, dropsUnlisted, seeds, waits]) => {
+    const step = withSeeds(new LedRing("majority"), ...seeds);
+    step.ring.dropsUnlisted = dropsUnlisted;
+    expect(isTooEarly(step, step.election({ a: {} }))).toBe(waits);
+  },
+);
 
 test.for<QuorumRule>(["all", "arbiter"])(
   "a ring of the kind %s neither calls nor waits",

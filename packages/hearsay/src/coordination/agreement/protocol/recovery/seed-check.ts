@@ -37,11 +37,15 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   return [...others, ...seeds].slice(0, CALLERS).some(({ run }) => run === ring.run);
 }
 
-/** Whether this node must still wait for the voters of an existing ring to call it. */
+/**
+ * Whether this node must still wait for the voters of an existing ring to call it. A node that has
+ * given up on its seeds would wait forever, which `"listed-majority"` does not.
+ */
 export function awaitsCall(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
   at: Instant,
 ): boolean {
+  if (ring.dropsUnlisted && cluster.seeds.isAlone) return false;
   return hasQuorums(ring.rule) && at < cluster.seeds.waitEndsAt;
 }
 

@@ -1,0 +1,207 @@
+/** Without a policy or a database, jobs and ticks need a majority, and keys do not. */
+import { once } from "node:events";
+import { expect, onTestFinished, test } from "vitest";
+import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { RingOptions } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { VirtualCluster } from "../virtual-cluster.ts";
+import { VirtualDeployment } from "../../deployments/virtual-deployment.ts";
+
+const NAMES = ["a", "b", "c"];
+const KEYS = Array.from({ length: 30 }, (_, i) => `key ${i}`);
+
+/** A program with one job and one ring for ticks, and a record of what has run. */
+class Work {
+  readonly cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.3, 2] } });
+  readonly runners = new Set<string>();
+  readonly troubles: HearsayError[] = [];
+  /** How often each tick has run. */
+  readonly ticks: number[] = [];
+  overlaps = 0;
+
+  constructor() {
+    onTestFinished(() => this.cluster.close());
+  }
+
+  readonly program = (node: HearsayNode): void => {
+    node.on("trouble", ({ error }) => this.troubles.push(error as HearsayError));
+    node.ring("cron");
+    node.single("job", async ({ signal }) => {
+      this.overlaps += this.runners.size;
+      this.runners.add(node.name);
+      await once(signal, "abort");
+      this.runners.delete(node.name);
+    });
+  };
+
+  /** Lets every node ask for one tick a second. */
+  async tickFor(seconds: number): Promise<void> {
+    for (let i = 0; i < seconds; i++) {
+      const tick = this.ticks.push(0) - 1;
+      const count = (isMine: boolean): void => void (this.ticks[tick]! += Number(isMine));
+      for (const node of this.cluster.nodes) void node.ring("cron").once(`${tick}`).then(count);
+      await this.cluster.sleep("1s");
+    }
+  }
+
+  async kill(name: string): Promise<void> {
+    await this.cluster.kill(name);
+    this.runners.delete(name);
+  }
+}
+
+test.each([
+  ["after", 3],
+  ["before", 0],
+])(
+  "in a partition that begins %s the first tick, the majority runs the job and each tick once",
+  async (_, seconds) => {
+    const work = new Work();
+    const { cluster } = work;
+    await cluster.form(NAMES, { discovery: "auto" }, work.program);
+    await cluster.sleep("10s");
+    await work.tickFor(seconds);
+    const [runner] = work.runners;
+    const others = NAMES.filter((name) => name !== runner);
+    cluster.partition([runner!], others);
+    await work.tickFor(30);
+    expect([...work.runners]).toEqual([expect.toBeOneOf(others)]);
+    expect(new Set(work.ticks)).toEqual(new Set([1]));
+    // The minority keeps its keys, and grants no tick after the partition has healed.
+    expect(KEYS.every((key) => cluster.node(runner!).ring("cron").isMine(key))).toBe(true);
+    cluster.repair();
+    await cluster.sleep("30s");
+    expect([work.overlaps, new Set(work.ticks)]).toEqual([0, new Set([1])]);
+  },
+);
+
+test("a restart of the only seed runs neither the job nor a tick twice", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  await cluster.form(NAMES, { seeds: ["a"] }, work.program);
+  await work.tickFor(10);
+  await cluster.run(() => cluster.node("a").close());
+  await work.tickFor(10);
+  await cluster.restart("a");
+  await work.tickFor(15);
+  expect([work.runners.size, work.overlaps, new Set(work.ticks)]).toEqual([1, 0, new Set([1])]);
+});
+
+test("the first instance runs its job if its seeds refuse connections, but not if they are silent", async () => {
+  for (const areSilent of [false, true]) {
+    const work = new Work();
+    const { cluster } = work;
+    await cluster.form(["b", "c"]);
+    for (const name of ["b", "c"]) await cluster.kill(name);
+    if (areSilent) cluster.links.isolate(["b", "c"]);
+    await cluster.launch({ name: "a", seeds: NAMES }, work.program);
+    await cluster.sleep("32s");
+    expect(work.runners.size).toBe(areSilent ? 0 : 1);
+  }
+});
+
+test.each([
+  ["close()", {}],
+  ["a kill", {}],
+  ["a kill", { maps: { snapshots: "data" } }],
+])("on one machine, a job starts at once, and moves at once after %s: %j", async (how, options) => {
+  const work = new Work();
+  const { cluster, runners } = work;
+  const launch = (name: string): Promise<HearsayNode> =>
+    cluster.launch({ name, discovery: "local", ...options }, work.program);
+  const older = await launch("a");
+  await cluster.until(() => runners.has("a"), { within: "1s" });
+  await launch("b");
+  await cluster.sleep("5s");
+  await (how === "a kill" ? work.kill("a") : cluster.run(() => older.close()));
+  await cluster.until(() => runners.has("b"), { within: "1s" });
+});
+
+test("the younger of two instances halts without the older, and the error gives the remedies", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  await cluster.launch({ name: "a" }, work.program);
+  await cluster.until(() => work.runners.has("a"));
+  const younger = await cluster.launch({ name: "b", seeds: ["a"] }, work.program);
+  await cluster.sleep("10s");
+  await work.kill("a");
+  await cluster.sleep("40s");
+  expect(work.runners.size).toBe(0);
+  expect(work.troubles.find(({ code }) => code === "ERR_HALTED")?.message).toMatch(
+    /without a\..*forceLeave.*three instances.*PostgreSQL.*policy: "all"/u,
+  );
+  await cluster.run(() => younger.forceLeave("a"));
+  await cluster.until(() => work.runners.has("b"), { within: "10s" });
+});
+
+test.each([[NAMES], [["a"]]])(
+  "a ring for keys has no leader, and skips members without the handler: open on %j",
+  async (openers) => {
+    const { cluster } = new Work();
+    const [router] = await cluster.form(NAMES, { discovery: "auto" }, (node) => {
+      if (openers.includes(node.name)) node.ring("cart");
+      if (node.name !== "a") node.handle("cart", () => node.name);
+    });
+    await cluster.sleep("10s");
+    const ask = (key: string): Promise<unknown> => router!.request("cart", key);
+    expect(new Set(await cluster.run(() => Promise.all(KEYS.map(ask))))).toEqual(
+      new Set(["b", "c"]),
+    );
+    expect(router!.rings()).toMatchObject([{ policy: "all", coordinator: undefined }]);
+  },
+);
+
+test("a job does not depend on the instances of another job", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  const workers = ["w", "x", "y", "z"];
+  await cluster.form([...NAMES, ...workers], { discovery: "auto" }, (node) => {
+    if (!workers.includes(node.name)) return work.program(node);
+    node.on("trouble", () => {});
+    node.single("render", () => {});
+  });
+  await cluster.sleep("10s");
+  const before = [...work.runners];
+  cluster.links.isolate(workers);
+  await cluster.sleep("15s");
+  expect([before.length, [...work.runners]]).toEqual([1, before]);
+});
+
+test.each<RingOptions>([{}, { policy: "listed-majority" }, { policy: "all" }])(
+  'a job or lock that asks for "majority" is refused on a ring with the options %j',
+  async (options) => {
+    const node = await new Work().cluster.launch({ name: "a" });
+    node.ring("r", options);
+    const majority = { ring: "r", policy: "majority" } as const;
+    const refusal = expect.objectContaining({ code: "ERR_OPTION" });
+    expect(() => node.single("billing", () => {}, majority)).toThrow(refusal);
+    await expect(node.lock("x", () => {}, majority)).rejects.toEqual(refusal);
+  },
+);
+
+test("a lock does not accept the default policy of a job's ring", async () => {
+  const work = new Work();
+  const node = await work.cluster.launch({ name: "a" }, work.program);
+  await work.cluster.until(() => work.runners.size === 1);
+  expect(node.rings().at(-1)).toMatchObject({ name: "job", policy: "listed-majority" });
+  await expect(node.lock("x", () => {}, { ring: "job" })).rejects.toMatchObject({
+    code: "ERR_OPTION",
+  });
+});
+
+test("a deployment whose instances await ring.ready() can change the ring's policy", async () => {
+  const { cluster } = new Work();
+  let options: RingOptions = { policy: "all" };
+  const deployment = new VirtualDeployment(cluster, async (node) => {
+    node.on("trouble", () => {});
+    const shards = node.ring("shards", options);
+    node.single("billing", () => {}, { ring: "shards" });
+    await shards.ready();
+  });
+  await cluster.run(() => deployment.scale(3));
+  await cluster.sleep("10s");
+  options = { policy: "majority" };
+  await cluster.run(() => deployment.roll());
+  await cluster.sleep("10s");
+  expect(deployment.nodes.filter((node) => node.ring("shards").isMine("key"))).toHaveLength(1);
+});
