@@ -212,9 +212,9 @@ export interface LifeguardOptions {
   /**
    * Whether a suspicion is resent to the suspected member several times during the last
    * `probeIntervalMs` before it expires, and whether nodes answer outdated suspicions immediately.
-   * With this option, a death that a recently unreachable member reports counts only as a
-   * suspicion. If `nacks` is also enabled, a node pings all members after many members have failed
-   * at once. This extension is specific to hearsay.
+   * With this option, a node calls a member in the same way before it accepts another member's
+   * report of its death. If `nacks` is also enabled, a node pings all members after many members
+   * have failed at once. This extension is specific to hearsay.
    * @default true
    */
   readonly lastCall: boolean;

@@ -116,11 +116,11 @@ test("one that died, was asked for, and is forgotten: the history outlives the r
   expect(lines[0]).toBe(
     "b is no longer listed; its last state was dead (10.0.0.2:7946, incarnation 100).",
   );
-  expect(lines[2]).toBe("40.0 s ago b was marked dead: c declared it dead (gossip from c).");
-  expect(lines[3]).toMatch(
+  expect(lines[3]).toBe("39.0 s ago b was marked dead: c declared it dead (gossip from c).");
+  expect(lines[4]).toMatch(
     /^This node still tries to reach it at 10\.0\.0\.2:7946: (once|\d times) so far, last \d\.\d s ago\.$/,
   );
-  expect(lines[4]).toBe("Gossip about it up to incarnation 100 is ignored.");
+  expect(lines[5]).toBe("Gossip about it up to incarnation 100 is ignored.");
 });
 
 test("of ourselves: what we had to contradict", () => {

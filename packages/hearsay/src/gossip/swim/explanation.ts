@@ -2,7 +2,7 @@
  * Explains why a member has its state: collects what this node knows, and formats it as sentences.
  * @module
  */
-import { later, addressHost, assertNever } from "../../core/kernel/index.ts";
+import { earlier, later, addressHost, assertNever } from "../../core/kernel/index.ts";
 import type { Incarnation, Instant } from "../../core/kernel/index.ts";
 import type { Claims } from "./claims/claims.ts";
 import type { Suspicions } from "./claims/suspicion.ts";
@@ -82,7 +82,7 @@ function runningSuspicion(member: Member, suspicions: Suspicions): RunningSuspic
   const suspicion = suspicions.of(member);
   if (suspicion === undefined) return undefined;
   const { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs } = suspicion;
-  const deadline = later(startedAt, timeoutMs + excusedMs);
+  const deadline = earlier(suspicion.verifiedAt, later(startedAt, timeoutMs + excusedMs));
   const names = [...confirmedBy];
   return { startedAt, by, confirmedBy: names, confirmationsNeeded, deadline, excusedMs };
 }

@@ -328,7 +328,7 @@ describe("probing", () => {
   test("the dead are forgotten, their peers released and the others told", () => {
     const hands = meetOf("ab");
     const { peer } = hands.node("a").membership.member("b") ?? { peer: NO_PEER };
-    hands.tell("a", "b", { type: "dead", incarnation: 100 as Incarnation, node: "b", from: "x" });
+    hands.tell("a", "b", { type: "dead", incarnation: 100 as Incarnation, node: "b", from: "" });
     const untilThen = hands.until("a", hands.now + 29_000);
     // It is asked for while it is lost, where it was.
     const accused = "suspect b@100 by a to peer b";
@@ -358,7 +358,7 @@ test("commands that wait are limited, and further ones refused", () => {
 });
 
 describe("forcing somebody out", () => {
-  const dead = { type: "dead", incarnation: 100 as Incarnation, node: "b", from: "x" } as const;
+  const dead = { type: "dead", incarnation: 100 as Incarnation, node: "b", from: "" } as const;
 
   test("makes a dead member one that has left, here and where that is heard, and asks for it no more", () => {
     const hands = meetOf("abc");

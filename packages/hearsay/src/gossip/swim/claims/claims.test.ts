@@ -615,24 +615,79 @@ test.each<[string, (scene: ClaimsScene) => void]>([
 describe("a verdict from the other side of a partition", () => {
   const withLastCalls = () => new ClaimsScene("bcd", 0, 100, undefined, true);
   const suspected = (scene: ClaimsScene) => scene.suspect("c", 1, "d");
-  const lost = (scene: ClaimsScene) => scene.dead("c", 1, "d");
+  const lost = (scene: ClaimsScene) => scene.dead("c", 1, "");
+  /** Lets time pass, and returns how often b was called. */
+  const callsIn = (scene: ClaimsScene, ms: number): number =>
+    Array.from({ length: ms / 50 }, () => scene.wait(50))
+      .flat()
+      .filter((line) => line.startsWith(`tell ${addressOf("b")} of suspect b`)).length;
 
-  test.for([suspected, lost])("is only a suspicion, also after its author is back: %#", (fail) => {
-    for (const [backMs, state] of [
-      [undefined, "suspect"],
-      [23_999, "suspect"],
-      [24_000, "dead"],
-    ] as const) {
-      const scene = withLastCalls();
-      fail(scene);
-      if (backMs !== undefined) {
-        scene.alive("c", 2);
-        scene.wait(backMs);
-      }
-      scene.dead("b", 1, "c");
-      expect(scene.table.get("b")?.state).toBe(state);
-    }
+  test("is accepted only after the member has ignored the last calls", () => {
+    const scene = withLastCalls();
+    expect(scene.dead("b", 1, "c")).toContain("event suspect b (accused)");
+    expect(callsIn(scene, 300)).toBe(4);
+    scene.dead("b", 1, "d");
+    expect(callsIn(scene, 650)).toBe(6);
+    expect(scene.wait(50)).toEqual([
+      "spread dead b@1 by c",
+      "signal peerDown b failed",
+      "event fail b (declaredDead)",
+    ]);
   });
+
+  test("shortens a running suspicion to five calls", () => {
+    const scene = withLastCalls();
+    scene.suspect("b", 1, "d");
+    scene.wait(1000);
+    scene.dead("b", 2, "c");
+    expect(callsIn(scene, 450)).toBe(5);
+    expect(scene.wait(50)).toContain("spread dead b@2 by c");
+  });
+
+  test("is accepted at once if the member has already ignored most of its last calls", () => {
+    const scene = withLastCalls();
+    scene.suspect("b", 1, "d");
+    expect(callsIn(scene, 3500)).toBe(6);
+    expect(scene.dead("b", 1, "c")).toContain("event fail b (declaredDead)");
+  });
+
+  test("has no effect if the member answers a call", () => {
+    const scene = withLastCalls();
+    scene.dead("b", 1, "c");
+    scene.alive("b", 2);
+    scene.dead("b", 1, "c");
+    expect(scene.wait(60_000)).toEqual([]);
+    expect(scene.table.get("b")?.state).toBe("alive");
+  });
+
+  test("does not include evidence of an exit, which has no author", () => {
+    const scene = withLastCalls();
+    const exited = ["spread dead b@1 by ", "signal peerDown b failed", "event fail b (exited)"];
+    const b = scene.table.get("b")!;
+    expect(scene.act((claims) => claims.handleExited(b, b.incarnation, false))).toEqual(exited);
+    expect(withLastCalls().dead("b", 1, "")).toEqual(exited);
+  });
+
+  test.for([suspected, lost])(
+    "is an ordinary suspicion, also after its author is back: %#",
+    (fail) => {
+      for (const [backMs, state] of [
+        [undefined, "suspect"],
+        [23_999, "suspect"],
+        [24_000, "dead"],
+      ] as const) {
+        const scene = withLastCalls();
+        fail(scene);
+        if (backMs !== undefined) {
+          scene.alive("c", 2);
+          scene.wait(backMs);
+        }
+        scene.dead("b", 1, "c");
+        callsIn(scene, 1000);
+        expect(scene.table.get("b")?.state).toBe(state);
+      }
+    },
+  );
 
   test("is accepted without `lastCall`, as in the paper", () => {
     const scene = new ClaimsScene();

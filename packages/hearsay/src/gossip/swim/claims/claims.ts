@@ -11,7 +11,7 @@
  *              a state exchange says suspect or dead       suspect
  *              a recently unreachable member says dead     suspect
  *     dead     the suspicion expires                       dead
- *              another member declares the member dead     dead
+ *              another member declares the member dead     dead, unless it answers the last calls
  *              the member's process has exited             dead
  *              the member or an operator sent the claim    left
  *     any      the claim is about this node, and wrong     refuted with a higher incarnation
@@ -69,7 +69,7 @@ import { channelsIn, clusterIn } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { Suspicions } from "./suspicion.ts";
-import type { Suspicion, SuspicionEffects } from "./suspicion.ts";
+import type { Suspicion, SuspicionEffects, Verdict } from "./suspicion.ts";
 import { Takeovers } from "./takeovers.ts";
 import type { Takeover } from "./takeovers.ts";
 
@@ -98,6 +98,12 @@ const MAX_INTRODUCTIONS = 32;
  * member independent of the cluster size.
  */
 const MANY_RETURNED = { members: 8, oneIn: 16 } as const;
+
+/**
+ * The author of a dead claim that rests on evidence of an exit. No member has an empty name, and
+ * memberlist forwards the author unchanged.
+ */
+const BY_EVIDENCE = "";
 
 /** A second node that uses a member's name. */
 export interface Conflict {
@@ -435,9 +441,7 @@ export class Claims implements SuspicionEffects {
   #repeatExit({ node, incarnation }: Suspect, { address }: ClaimSource): void {
     const member = this.#table.get(node);
     if (member?.reason.type !== "exited" || incarnation > member.incarnation) return;
-    const from = this.#local.member.name;
-    const claim = { type: "dead", incarnation: member.incarnation, node, from } as const;
-    this.#call.effects.sendTo(address, claim);
+    this.#call.effects.sendTo(address, exitClaim(node, member.incarnation));
   }
 
   /**
@@ -471,13 +475,13 @@ export class Claims implements SuspicionEffects {
   }
 
   /** Declares a member dead because it has not refuted a suspicion in time. */
-  expired(member: Member, suspicion: Suspicion): void {
+  expired(member: Member, suspicion: Suspicion, verdict: Verdict | undefined): void {
     const { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs } = suspicion;
     const facts = { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs };
     const { incarnation, name: node } = member;
-    const claim = { type: "dead", incarnation, node, from: this.#local.member.name } as const;
-    const reason = { type: "suspicionExpired", ...facts } as const;
-    this.#fail(member, claim, reason);
+    const from = verdict?.by ?? this.#local.member.name;
+    const claim = { type: "dead", incarnation, node, from } as const;
+    this.#fail(member, claim, verdict ?? { type: "suspicionExpired", ...facts });
   }
 
   /**
@@ -492,15 +496,16 @@ export class Claims implements SuspicionEffects {
       const claim = { type: "dead", incarnation, node, from: node } as const;
       return this.handleDead(claim, { via: "gossip", address });
     }
-    const claim = { type: "dead", incarnation, node, from: this.#local.member.name } as const;
+    const claim = exitClaim(node, incarnation);
     this.#fail(member, claim, { type: "exited" });
+    if (!this.#config.piggyback) this.#sendToAll(claim);
   }
 
   /** Handles another node's claim that a member is dead, or a member's own graceful leave. */
   handleDead(claim: Dead, source: ClaimSource): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
-    if (isUs) return this.#refuteAccusation("dead", incarnation, by, source);
+    if (isUs) return this.#refuteAccusation("dead", incarnation, by || undefined, source);
     const member = this.#table.get(node);
     if (member === undefined) return this.#handleUnknownLeave(claim, source);
     if (incarnation < member.incarnation || member.state === "left") return;
@@ -511,18 +516,26 @@ export class Claims implements SuspicionEffects {
     if (node === by) {
       return this.#depart(member, claim, { type: "left", from });
     }
-    if (this.#wasUnreachable(by)) return this.handleSuspect({ ...claim, type: "suspect" }, source);
-    const reason = { type: "declaredDead", by, from } as const;
-    this.#fail(member, claim, reason);
+    if (by === BY_EVIDENCE) return this.#fail(member, claim, { type: "exited" });
+    const verdict = { type: "declaredDead", by, from } as const;
+    const verifies = this.#config.suspicion && this.#config.lastCall;
+    if (!verifies) return this.#fail(member, claim, verdict);
+    // When a partition heals, the gossip of the other side still says that the members of this side
+    // are dead. This node therefore calls the member itself before it accepts the claim.
+    const suspicion = { ...claim, type: "suspect" } as const;
+    if (this.#wasUnreachable(by)) return this.handleSuspect(suspicion, source);
+    if (this.suspicions.hasIgnoredCalls(member)) return this.#fail(member, claim, verdict);
+    if (member.state === "alive") this.handleSuspect(suspicion, source);
+    // The member must refute the accused incarnation, and not only the suspected incarnation.
+    else this.#raiseIncarnation(member, incarnation);
+    this.suspicions.verify(member, verdict, this.#call.now);
   }
 
   /**
-   * Whether this node has recently suspected or lost this member. Such a member's dead claims are
-   * unreliable: when a partition heals, the gossip of the other side still says that the members of
-   * this side are dead.
+   * Whether this node has recently suspected or lost this member. Such a member's dead claims have
+   * probably crossed a partition, so the accused member gets the whole timeout of a suspicion.
    */
   #wasUnreachable(name: string): boolean {
-    if (!this.#config.suspicion || !this.#config.lastCall) return false;
     const state = this.#table.get(name)?.state;
     if (state === "suspect" || state === "dead" || this.lost.get(name) !== undefined) return true;
     return this.#call.now < (this.returned.get(name) ?? -Infinity);
@@ -737,8 +750,7 @@ export class Claims implements SuspicionEffects {
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
-    this.#countEvicted(this.history.beforeChange(member));
-    member.setIncarnation(claim.incarnation);
+    this.#raiseIncarnation(member, claim.incarnation);
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.liveCount, this.#call.now);
     this.#spread(claim);
@@ -791,11 +803,15 @@ export class Claims implements SuspicionEffects {
     reason: Reason,
   ): void {
     this.suspicions.cancel(member);
-    this.#countEvicted(this.history.beforeChange(member));
-    member.setIncarnation(claim.incarnation);
+    this.#raiseIncarnation(member, claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.#declarations?.handleMember(member);
     this.suspicions.handleFewer(this.#table.liveCount, this.#call.now);
+  }
+
+  #raiseIncarnation(member: Member, incarnation: Incarnation): void {
+    this.#countEvicted(this.history.beforeChange(member));
+    member.setIncarnation(incarnation);
   }
 
   /** Copies the member's channels and checksum support into the peer table. */
@@ -875,7 +891,11 @@ export class Claims implements SuspicionEffects {
   #multicast(claim: Alive | Suspect | Dead): void {
     const { name: self } = this.#local.member;
     const isOurs = claim.node === self || (claim.type !== "alive" && claim.from === self);
-    if (!isOurs) return;
+    if (isOurs) this.#sendToAll(claim);
+  }
+
+  #sendToAll(claim: Alive | Suspect | Dead): void {
+    const { name: self } = this.#local.member;
     for (const member of this.#table.all()) {
       const hears = member.state === "alive" || member.state === "suspect";
       // The accused member gets the claim even if it is considered dead, so that it can refute.
@@ -951,4 +971,8 @@ export class Claims implements SuspicionEffects {
   drop(reason: string): void {
     this.#call.effects.drop(reason);
   }
+}
+
+function exitClaim(node: string, incarnation: Incarnation): Dead {
+  return { type: "dead", incarnation, node, from: BY_EVIDENCE };
 }

@@ -21,6 +21,9 @@
  * If a suspicion lacks confirmations, it has usually been refuted, and the refutation has not
  * reached this node. The suspicion is therefore also resent to the suspect each time the minimum
  * timeout elapses (an "early call").
+ *
+ * Another member's dead claim starts the last calls immediately, so the suspicion then expires
+ * within a probe interval.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -29,6 +32,10 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import { shrunkTimeout, suspicionTimeout } from "../formulas.ts";
 import type { Member } from "../members/member.ts";
+import type { Reason } from "../reasons.ts";
+
+/** Another member's claim that the suspect is dead. */
+export type Verdict = Extract<Reason, { readonly type: "declaredDead" }>;
 
 export type SuspicionConfig = Pick<
   MembershipConfig,
@@ -56,6 +63,8 @@ export interface Suspicion {
   readonly confirmationsNeeded: number;
   /** The time that was added to the timeout because this node was itself delayed. */
   readonly excusedMs: number;
+  /** The end of the last calls that another member's dead claim has started, or `NEVER`. */
+  readonly verifiedAt: Instant;
 }
 
 interface RunningSuspicion extends Suspicion {
@@ -66,13 +75,16 @@ interface RunningSuspicion extends Suspicion {
   /** The suspicion does not expire before this time. */
   heldUntil: Instant;
   callsLeft: number;
+  callsSent: number;
   earlyCallAt: Instant;
+  verdict: Verdict | undefined;
+  verifiedAt: Instant;
 }
 
 export interface SuspicionEffects {
   /** Resends the suspicion to the suspect, as an early call or a last call. */
   lastCall(member: Member): void;
-  expired(member: Member, suspicion: Suspicion): void;
+  expired(member: Member, suspicion: Suspicion, verdict: Verdict | undefined): void;
   /** Counts a skipped last call. */
   drop(reason: string): void;
 }
@@ -126,7 +138,10 @@ export class Suspicions {
       excusedMs: 0,
       heldUntil: now,
       callsLeft: suspicion ? this.#initialCalls : 0,
+      callsSent: 0,
       earlyCallAt: this.#config.lastCall ? later(now, minMs) : NEVER,
+      verdict: undefined,
+      verifiedAt: NEVER,
     });
     this.#schedule(member, now);
   }
@@ -143,6 +158,26 @@ export class Suspicions {
     confirmedBy.push(by);
     this.#shrink(member, suspicion, now);
     return true;
+  }
+
+  /** Whether `member` has already ignored more than half of its last calls. */
+  hasIgnoredCalls(member: Member): boolean {
+    return (this.running.get(member)?.callsSent ?? 0) > LAST_CALLS / 2;
+  }
+
+  /**
+   * Ends the suspicion of `member` as soon as the last calls have remained unanswered. A suspicion
+   * that is not new gets only half of the calls, because after a crash, the few nodes that have
+   * missed a confirmation would otherwise be a whole probe interval behind the others.
+   */
+  verify(member: Member, verdict: Verdict, now: Instant): void {
+    const suspicion = this.running.get(member);
+    if (suspicion === undefined || suspicion.verdict !== undefined) return;
+    suspicion.verdict = verdict;
+    const { probeIntervalMs } = this.#config;
+    const earliest = later(suspicion.startedAt, probeIntervalMs);
+    suspicion.verifiedAt = laterOf(earliest, later(now, (LAST_CALLS / 2) * this.#callMs));
+    this.#schedule(member, now);
   }
 
   /**
@@ -172,9 +207,11 @@ export class Suspicions {
   extendDeadlines(lateMs: number, now: Instant): void {
     for (const [member, suspicion] of this.running) {
       suspicion.excusedMs += lateMs;
+      suspicion.verifiedAt = later(suspicion.verifiedAt, lateMs);
       const heldUntil = later(now, Math.min(lateMs, suspicion.minTimeoutMs));
       suspicion.heldUntil = laterOf(suspicion.heldUntil, heldUntil);
       suspicion.callsLeft = this.#initialCalls;
+      suspicion.callsSent = 0;
       this.#schedule(member, now);
     }
   }
@@ -199,12 +236,13 @@ export class Suspicions {
             this.#config.probeIntervalMs + 2 * this.#callMs,
           );
         }
+        if (mayCall) suspicion.callsSent++;
         this.#schedule(member, now);
         if (mayCall) effects.lastCall(member);
         else effects.drop("tooManyLastCalls");
       } else {
         this.running.delete(member);
-        effects.expired(member, suspicion);
+        effects.expired(member, suspicion, suspicion.verdict);
       }
     }
   }
@@ -306,8 +344,9 @@ export const MAX_LAST_CALLS = 512;
  */
 const MAX_EARLY_CALLS = MAX_LAST_CALLS / 2;
 
-function endOf({ startedAt, timeoutMs, excusedMs, heldUntil }: RunningSuspicion): Instant {
-  return laterOf(heldUntil, later(startedAt, timeoutMs + excusedMs));
+function endOf(suspicion: RunningSuspicion): Instant {
+  const { startedAt, timeoutMs, excusedMs, heldUntil, verifiedAt } = suspicion;
+  return laterOf(heldUntil, earlier(verifiedAt, later(startedAt, timeoutMs + excusedMs)));
 }
 
 function laterOf(a: Instant, b: Instant): Instant {

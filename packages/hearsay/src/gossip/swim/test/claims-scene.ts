@@ -11,6 +11,7 @@ import type {
   Instant,
   NodeEvent,
   NodeSignal,
+  PeerId,
   ProbeSeq,
 } from "../../../core/kernel/index.ts";
 import { Claims } from "../claims/claims.ts";
@@ -187,6 +188,10 @@ export class ClaimsScene {
       const { type, node, incarnation } = message as Suspect;
       this.#lines.push(`tell ${address} of ${type} ${node}@${incarnation}`);
     }
+  }
+
+  send(peer: PeerId, message: MembershipMessage): void {
+    this.sendTo(addressOf(this.peers.nameOf(peer)), message);
   }
 
   // Connections stay silent, unless a test calls `refuse`.
