@@ -16,7 +16,7 @@ import { History, Life, ms } from "./history.ts";
 import { DATABASE_FAULTS, DATABASE_ROUND, databasePlanOf } from "./plan.ts";
 import { CELLS, describePlan, ENDS, KINDS, LARGE_EVERY, planOf, ROUND } from "./plan.ts";
 import { STAGGERED_ROUND, staggeredPlanOf } from "./plan.ts";
-import type { Cell } from "./plan.ts";
+import type { Cell, Plan } from "./plan.ts";
 import { runDeployment } from "./trial.ts";
 import type { Report } from "./trial.ts";
 
@@ -28,8 +28,12 @@ const COLUMNS = {
 
 type Column = keyof typeof COLUMNS;
 
-async function expectToPass(column: Column, firstSeed: number): Promise<void> {
-  const { plans } = COLUMNS[column];
+async function expectToPass(
+  column: Column,
+  firstSeed: number,
+  fixed: Partial<Plan> = {},
+): Promise<void> {
+  const plans = (seed: number): Plan => ({ ...COLUMNS[column].plans(seed), ...fixed });
   const subject: CampaignSubject<Report> = {
     plan: (seed) => describePlan(plans(seed)),
     run: (_, seed) => runDeployment(plans(seed), seed),
@@ -74,7 +78,7 @@ test.each(rounds)(
 );
 
 test("presence waits for a member whose session was replaced", () =>
-  expectToPass("in memory", 3894));
+  expectToPass("in memory", 3894, { policy: "all" }));
 
 test.each([576_280_028, 576_280_110])(
   "a failed login that commits late undoes no logout: seed %i",
@@ -108,7 +112,7 @@ test.each(DATABASE_FAULTS)(
 );
 
 test("a newcomer reports the loss of a ring that it had only seen", () =>
-  expectToPass("in memory", 2007));
+  expectToPass("in memory", 2007, { policy: "all" }));
 
 test("many instances keep them too", async () => {
   const cell = { kind: "node drain", end: "sigterm", size: sized(12, 30) } as const;

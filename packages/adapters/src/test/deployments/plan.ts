@@ -91,8 +91,10 @@ export function planOf(seed: number, { kind, end, size } = cellOf(seed)): Plan {
   const discovery = DISCOVERIES[rng.below(DISCOVERIES.length)]!;
   const reportsExits = rng.below(3) > 0;
   // Without reports of exits, an explicit majority waits for an operator after SIGKILL.
-  const policy = rng.below(2) === 0 && (reportsExits || end !== "sigkill") ? "majority" : "all";
-  return { kind, end, size, start, discovery, reportsExits, policy };
+  const isMajority = rng.below(2) === 0 && (reportsExits || end !== "sigkill");
+  const plan = { kind, end, size, start, discovery, reportsExits };
+  if (isMajority) return { ...plan, policy: "majority" };
+  return rng.below(4) === 0 ? { ...plan, policy: "all" } : plan;
 }
 
 /** So many consecutive seeds strand each of three instances. */
@@ -139,7 +141,7 @@ export function describePlan(plan: Plan): string {
     start,
     discovery = "the database's",
     reportsExits,
-    policy,
+    policy = "by default",
     database,
   } = plan;
   const platform = `${discovery} discovery that reports ${reportsExits ? "" : "no "}exits`;
