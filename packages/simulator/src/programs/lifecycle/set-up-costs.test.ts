@@ -54,7 +54,7 @@ test("a start that a fault delays makes cells worse, and the reverse makes them 
   expect(compare([slow], [quick]).better).toHaveLength(worse.length);
 });
 
-const FREE: Costs = { ready: 0, map: 0, lock: 0, close: 0, codes: [] };
+const FREE: Costs = { ready: 0, map: 0, job: 0, lock: 0, close: 0, codes: [] };
 const costs = (run: Partial<Costs>): Costs => ({ ...FREE, ...run });
 const row = (title: string, ...runs: Partial<Costs>[]): Row =>
   rowOf({ kind: "createNode", title }, runs.map(costs));
@@ -64,7 +64,14 @@ test("a cell has the least bound that holds in every run, and the codes of all r
     { ready: 100, map: 101, lock: undefined, close: 60_001, codes: ["ERR_B"] },
     { lock: undefined, codes: ["ERR_A", "ERR_B"] },
   ];
-  expect(row("x", ...runs).slice(2)).toEqual(["0.1 s", "1 s", "-", "never", "`ERR_A`, `ERR_B`"]);
+  expect(row("x", ...runs).slice(2)).toEqual([
+    "0.1 s",
+    "1 s",
+    "0.1 s",
+    "-",
+    "never",
+    "`ERR_A`, `ERR_B`",
+  ]);
 });
 
 test("the comparison names each changed cell and row of a page", () => {

@@ -16,9 +16,18 @@ export interface Changes {
   readonly removed: string[];
 }
 
-const HEADER: Row = ["node", "set-up", "`ready()`", "map", "first lock", "`close()`", "`trouble`"];
-const TIME_COLUMNS = [2, 3, 4, 5];
-const CODES_COLUMN = 6;
+const HEADER: Row = [
+  "node",
+  "set-up",
+  "`ready()`",
+  "map",
+  "first job",
+  "first lock",
+  "`close()`",
+  "`trouble`",
+];
+const TIME_COLUMNS = [2, 3, 4, 5, 6];
+const CODES_COLUMN = 7;
 const BOUNDS_MS = [100, 1000, 3000, 6000, 10_000, 35_000, 60_000];
 const NEVER = "never";
 const NONE = "-";
@@ -27,7 +36,7 @@ const TABLE = /(?:^\|.*\n)+/mu;
 
 /** The row of a set-up: the bound of each column's longest time, and the codes of all runs. */
 export function rowOf({ kind, title }: Pick<SetUp, "kind" | "title">, runs: readonly Costs[]): Row {
-  const bounds = (["ready", "map", "lock", "close"] as const).map((column) => {
+  const bounds = (["ready", "map", "job", "lock", "close"] as const).map((column) => {
     const times = runs.flatMap((run) => run[column] ?? []);
     if (times.length === 0) return NONE;
     const bound = BOUNDS_MS.find((ms) => Math.max(...times) <= ms);

@@ -3,6 +3,7 @@
  * @see docs/internals/set-up-costs.md
  * @module
  */
+import { Latch } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Discovery } from "../../../../hearsay/src/core/kernel/index.ts";
 import { VirtualCluster, VirtualDatabase } from "../../programs/index.ts";
 import { PagedList } from "../paged-list.ts";
@@ -12,7 +13,8 @@ import type { SetUp } from "./set-ups.ts";
 export interface Costs {
   readonly ready: number;
   readonly map: number;
-  /** `undefined` for a gossip node, which has no locks. */
+  /** `undefined` for a gossip node, which has no jobs or locks. */
+  readonly job: number | undefined;
   readonly lock: number | undefined;
   readonly close: number;
   readonly codes: readonly string[];
@@ -24,6 +26,7 @@ interface Instance {
     ready(): Promise<unknown>;
     set(key: string, value: boolean): Promise<unknown>;
   };
+  readonly job?: () => Promise<unknown>;
   readonly lock?: () => Promise<unknown>;
 }
 
@@ -46,6 +49,8 @@ class Trial {
   readonly #hosts: readonly string[];
   readonly #list: PagedList;
   readonly #database: VirtualDatabase | undefined;
+  /** Resolves when the job runs on any of the starting nodes. */
+  readonly #jobRuns = new Latch();
   readonly #codes = new Set<string>();
 
   constructor(cluster: VirtualCluster, setUp: SetUp) {
@@ -66,16 +71,17 @@ class Trial {
     const slowest = async (call: (instance: Instance) => Promise<unknown>): Promise<number> =>
       Math.max(...(await Promise.all(instances.map((one) => this.#time(call(one))))));
     const started = Promise.all(instances.map(({ node }) => node.start()));
-    const [ready, map, lock] = await Promise.all([
+    const [ready, map, job, lock] = await Promise.all([
       slowest(({ node }) => started.then(() => node.ready())),
       slowest((one) => started.then(() => one.map.ready())),
+      kind === "createNode" ? slowest((one) => started.then(one.job)) : undefined,
       kind === "createNode" ? slowest((one) => started.then(one.lock)) : undefined,
       this.#cluster.sleep(runMs),
     ]);
     // A map with data gives `close()` something to hand over.
     await slowest((one) => one.map.set("dark-mode", true));
     const close = await slowest(({ node }) => node.close());
-    return { ready, map, lock, close, codes: [...this.#codes] };
+    return { ready, map, job, lock, close, codes: [...this.#codes] };
   }
 
   /** Leaves the dead hosts listed, and starts the running cluster. */
@@ -108,7 +114,11 @@ class Trial {
     node.on("trouble", onTrouble);
     if (database === undefined) node.ring("hearsay.locks", { policy: "majority" });
     const map = node.map<boolean>("flags", { durable: database !== undefined });
-    return { node, map, lock: () => node.lock(name, () => {}) };
+    const job = (): Promise<unknown> => {
+      node.single("job", () => this.#jobRuns.resolve());
+      return this.#jobRuns.wait();
+    };
+    return { node, map, job, lock: () => node.lock(name, () => {}) };
   }
 
   #sourceOf(name: string): { seeds?: string[]; discovery?: Discovery | string[] } {
