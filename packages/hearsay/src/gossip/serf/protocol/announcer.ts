@@ -95,6 +95,10 @@ export class IntentAnnouncer {
         continue;
       }
       if (this.intents.isLeaving(node)) continue;
+      // The sender may have missed that the member has returned, and the member would never learn
+      // of this intent to refute it. If the leave is current, the member list reports it too.
+      const state = node === this.#options.name ? undefined : this.#options.members.stateOf(node);
+      if (state === "alive" || state === "suspect") continue;
       // Add 1, because a leave is considered later than a join with the same time.
       const leave = { type: "leaveIntent", ltime: ltime + 1, node, prune: false } as const;
       const outcome = this.intents.handleLeave(leave, this.isSelfLeaving, now);

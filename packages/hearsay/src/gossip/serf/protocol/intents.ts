@@ -58,10 +58,6 @@ export interface Intent {
   readonly ltime: number;
   readonly isLeaving: boolean;
   readonly at: Instant;
-  /**
-   * Whether the intent arrived before the member was known. It then applies when the member joins.
-   */
-  readonly isEarly: boolean;
 }
 
 /** The effect of an intent. */
@@ -119,8 +115,9 @@ export class Intents {
     const intent = this.byName.get(peers.nameOf(signal.peer));
     if (intent === undefined) return false;
     if (signal.type === "peerDown") return signal.reason === "failed" && intent.isLeaving;
-    const isLeaving = intent.isLeaving && intent.isEarly;
-    this.byName.set(intent.name, { ...intent, isLeaving, isEarly: false });
+    // A join cancels every earlier leave intent, which may concern an earlier process. A member that
+    // is really leaving still sends its own dead claim.
+    this.byName.set(intent.name, { ...intent, isLeaving: false });
     return false;
   }
 
@@ -147,8 +144,7 @@ export class Intents {
 
   #remember(name: string, ltime: number, isLeaving: boolean, at: Instant): void {
     this.byName.delete(name);
-    const isEarly = this.#members.stateOf(name) === undefined;
-    this.byName.set(name, { name, ltime, isLeaving, at, isEarly });
+    this.byName.set(name, { name, ltime, isLeaving, at });
     if (this.byName.size <= MAX_INTENTS) return;
     const [longest] = this.byName.keys();
     if (longest !== undefined) this.byName.delete(longest);

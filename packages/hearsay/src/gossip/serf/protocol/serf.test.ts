@@ -158,6 +158,31 @@ test("a member that dies after its leave intent has left; one that comes back is
   expect(serf.isLeaving("other")).toBe(false);
 });
 
+test("a leave intent about a forgotten member does not outlast the member's return", () => {
+  const { hear, signal, states, peer } = layer();
+  delete states["other"];
+  hear(leaveOf("other", 5));
+  states["other"] = "alive";
+  signal({ type: "peerUp", peer });
+  expect(hear(leaveOf("other", 5))).toEqual([]);
+  expect(signal({ type: "peerDown", peer, reason: "failed" })).toEqual([]);
+});
+
+test.each(["alive", "suspect"] as const)(
+  "a state that lists a member as left does not count while the member is %s",
+  (state) => {
+    const { signal, states, peer } = layer();
+    const times = { ltime: 6, eventTime: 1, queryTime: 1, events: [], left: ["other"] };
+    const application = encodeState({ ...times, statusTimes: new Map([["other", 5]]) });
+    const merged = { type: "stateMerged", peer, joining: false, application } as const;
+    states["other"] = state;
+    signal(merged);
+    states["other"] = "dead";
+    expect(signal({ type: "peerDown", peer, reason: "failed" })).toEqual([]);
+    expect(signal(merged)).toMatchObject([{ signal: { type: "departed", name: "other" } }]);
+  },
+);
+
 test("a leave is announced to Serf agents first, and waits until that has spread", () => {
   const { signal, command, wait, give, peer, serf } = layer();
   signal({ type: "peerUp", peer });
