@@ -30,6 +30,7 @@ import type { LocalMember } from "../members/local-member.ts";
 import { viewOf } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
+import { knowsTcpPings } from "../versions.ts";
 import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../wire.ts";
 import type { Ack, IndirectPing, Nack, Ping } from "../wire.ts";
 import { PingNumbers, UNUSED_SEQ } from "./ping-numbers.ts";
@@ -99,6 +100,12 @@ export class Pinger implements ProberEffects, RelayEffects {
   /** Whether this node or the member uses no datagrams. */
   areStreamsOnly({ peer }: Member): boolean {
     return this.streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
+  }
+
+  /** Whether a TCP ping is the only way to reach the member if datagrams do not. */
+  needsTcpPing({ peer, versions }: Member): boolean {
+    const hasLinks = this.#peers.channelsOf(peer) !== NO_CHANNELS;
+    return this.#config.tcpPing && !hasLinks && knowsTcpPings(versions);
   }
 
   // Sending pings.

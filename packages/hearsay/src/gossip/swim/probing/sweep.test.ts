@@ -11,7 +11,7 @@ import type { SweepEffects } from "./sweep.ts";
 const at = (ms: number) => ms as Instant;
 
 /** A node whose members are named by the letters, and whose last message arrived at time 0. */
-function sweepOf(names: Iterable<string>, options = {}, onLinks = "") {
+function sweepOf(names: Iterable<string>, options = {}, onLinks = "", plain = "") {
   const members = new Map(Array.from(names, (name) => [name, memberNamed(name)]));
   const numbers = new PingNumbers();
   const needs = {
@@ -19,6 +19,7 @@ function sweepOf(names: Iterable<string>, options = {}, onLinks = "") {
     numbers,
     targets: () => [...members.values()],
     usesLink: ({ name }: { name: string }) => onLinks.includes(name),
+    needsTcpPing: ({ name }: { name: string }) => plain.includes(name.charAt(0)),
   };
   const sweep = new Sweep(
     { probeIntervalMs: 1000, nacks: true, lastCall: true, ...options },
@@ -36,6 +37,8 @@ function sweepOf(names: Iterable<string>, options = {}, onLinks = "") {
     const effects: SweepEffects = {
       ping: ({ name }, seq) => (lastPings.set(name, seq), lines.push(name)),
       pingRequest: (relay, { name }) => lines.push(`${name} via ${relay.name}`),
+      tcpPing: ({ name }) => lines.push(`${name} over TCP`),
+      endTcpPing: () => lines.push("hang up"),
       unreachable: ({ name }, { incarnation }) => lines.push(`suspect ${name}@${incarnation}`),
     };
     sweep.handleTimeout(sweep.deadline, effects);
@@ -93,6 +96,27 @@ test("a control that is reached over TCP vouches only for members that are reach
   const conclusion = (onLinks: string) => sweepOf("bcd", {}, onLinks).run(0, ..."bbbbb");
   expect(conclusion("bc")).toBe("suspect c@5");
   expect(conclusion("c")).toBe("suspect c@5, suspect d@5");
+});
+
+test("a memberlist node gets a TCP ping in the fourth pass, and another after a late wake-up", () => {
+  const { sweep, next } = sweepOf("bcd", {}, "", "c");
+  sweep.start(at(0));
+  for (let pass = 0; pass < 3; pass++) next("b");
+  expect(next("b")).toBe("b, c, c over TCP, c via b, d, d via b");
+  sweep.extendDeadlines(300, sweep.deadline);
+  expect(next("bc")).toBe("hang up, b, c, c over TCP, c via b, d, d via b");
+  expect([next("b"), next()]).toEqual(["hang up, b, d, d via b", "suspect d@5"]);
+});
+
+test("memberlist nodes for which no TCP ping was left are not suspected", () => {
+  const agents = Array.from({ length: 150 }, (_, i) => `s${i}`);
+  const { sweep, next } = sweepOf(["b", ...agents], {}, "", "s");
+  sweep.start(at(0));
+  let lines = "";
+  while (sweep.deadline < NEVER) lines += `${next("b")}, `;
+  const pinged = lines.match(/s\d+(?= over TCP)/gu);
+  expect(pinged).toHaveLength(112);
+  expect(lines.match(/(?<=suspect )s\d+/gu)).toEqual(pinged);
 });
 
 test("a late wake-up repeats the pass, and the sixth ends the sweep", () => {

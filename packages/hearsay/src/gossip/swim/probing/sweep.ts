@@ -12,6 +12,8 @@
  * - The first member that answers is the _control_, and gets a ping in every pass. The sweep
  *   suspects no member unless the control keeps answering. A control that is reached over TCP
  *   proves nothing about the members that are reached by datagrams.
+ * - A memberlist node may answer only over TCP, and has no links on which it could refute a
+ *   suspicion. It is therefore suspected only after a TCP ping, which the passes with relays send.
  * - If no member answers, this node may be isolated, so it suspects the members only after
  *   `OUTAGE_MS`.
  * - If this node wakes up late, it repeats the pass. If that happens often, the sweep ends without
@@ -27,6 +29,7 @@ import type { Member } from "../members/member.ts";
 import type { LocalHealth } from "./local-health.ts";
 import type { PingNumbers } from "./ping-numbers.ts";
 import type { ProberEffects } from "./prober.ts";
+import type { TcpPingResult } from "./tcp-pinger.ts";
 
 const DIRECT_PASSES = 3;
 const PASSES = 5;
@@ -37,6 +40,11 @@ const CONTROL_ACKS = 3;
  * buffer.
  */
 const BATCH_PINGS = 50;
+/**
+ * The number of TCP pings in one pass of a sweep. It leaves some of the concurrent TCP pings to
+ * ordinary probes. Further memberlist nodes wait for the next sweep.
+ */
+const PASS_TCP_PINGS = 56;
 /**
  * The minimum number of suspects for a confirming sweep. Ordinary probes confirm a smaller number
  * of suspicions within seconds.
@@ -57,14 +65,20 @@ export interface SweepNeeds {
   targets(): readonly Member[];
   /** Whether pings to the member travel over TCP. */
   usesLink(member: Member): boolean;
+  /** Whether the member accepts TCP pings, but no links. */
+  needsTcpPing(member: Member): boolean;
 }
 
-export type SweepEffects = Pick<ProberEffects, "ping" | "pingRequest" | "unreachable">;
+export type SweepEffects = Pick<
+  ProberEffects,
+  "ping" | "pingRequest" | "tcpPing" | "endTcpPing" | "unreachable"
+>;
 
 interface Target {
   readonly member: Member;
   readonly incarnation: Incarnation;
   readonly relays: Member[];
+  tcp: TcpPingResult;
 }
 
 interface RunningSweep {
@@ -73,6 +87,8 @@ interface RunningSweep {
   lateWakeUps: number;
   /** The sequence numbers of the targets that the current pass has yet to ping. */
   unsent: ProbeSeq[];
+  /** The sequence numbers of the current pass's TCP pings. */
+  readonly overTcp: ProbeSeq[];
   /** The members that have answered a direct pass. The first of them is the control. */
   readonly answered: Member[];
   controlSeq: ProbeSeq | undefined;
@@ -138,10 +154,16 @@ export class Sweep {
     this.unanswered.delete(seq);
   }
 
+  handleTcpPinged(seq: ProbeSeq, result: TcpPingResult): void {
+    const target = this.unanswered.get(seq);
+    if (target !== undefined) target.tcp = result;
+  }
+
   handleTimeout(now: Instant, effects: SweepEffects): void {
     if (now < this.deadline) return;
     const sweep = (this.running ??= this.#begin(now));
     if (sweep.unsent.length === 0) {
+      for (const seq of sweep.overTcp.splice(0)) effects.endTcpPing(seq);
       if (sweep.pass === PASSES) return this.#conclude(sweep, now, effects);
       this.#beginPass(sweep, effects);
     }
@@ -161,6 +183,7 @@ export class Sweep {
     if (++sweep.lateWakeUps > PASSES) return this.stop();
     sweep.pass = Math.max(sweep.pass - 1, 0);
     sweep.unsent = [];
+    for (const seq of sweep.overTcp) this.handleTcpPinged(seq, "notTried");
     this.deadline = later(now, this.#config.probeIntervalMs);
   }
 
@@ -185,11 +208,13 @@ export class Sweep {
   #begin(now: Instant): RunningSweep {
     const { numbers } = this.#needs;
     for (const member of this.#needs.targets()) {
-      const target = { member, incarnation: member.incarnation, relays: [] };
+      const { incarnation } = member;
+      const target: Target = { member, incarnation, relays: [], tcp: "notTried" };
       this.unanswered.set(numbers.next("sweep"), target);
     }
     const control = { controlSeq: undefined, controlAcks: 0 };
-    return { startedAt: now, pass: 0, lateWakeUps: 0, unsent: [], answered: [], ...control };
+    const lists = { unsent: [], overTcp: [], answered: [] };
+    return { startedAt: now, pass: 0, lateWakeUps: 0, ...lists, ...control };
   }
 
   #beginPass(sweep: RunningSweep, effects: SweepEffects): void {
@@ -203,14 +228,23 @@ export class Sweep {
     effects.ping(control, sweep.controlSeq);
   }
 
-  #ping({ pass, answered }: RunningSweep, seq: ProbeSeq, effects: SweepEffects): void {
+  #ping({ pass, answered, overTcp }: RunningSweep, seq: ProbeSeq, effects: SweepEffects): void {
     const target = this.unanswered.get(seq);
     if (target === undefined || isGone(target.member)) return;
     effects.ping(target.member, seq);
+    if (pass > DIRECT_PASSES && this.#lacksTcpPing(target) && overTcp.length < PASS_TCP_PINGS) {
+      target.tcp = "silent";
+      overTcp.push(seq);
+      effects.tcpPing(target.member, seq);
+    }
     const relay = pass > DIRECT_PASSES ? answered[(seq + pass) % answered.length] : undefined;
     if (relay === undefined || isGone(relay)) return;
     target.relays.push(relay);
     effects.pingRequest(relay, target.member, seq, false);
+  }
+
+  #lacksTcpPing({ member, tcp }: Target): boolean {
+    return tcp === "notTried" && this.#needs.needsTcpPing(member);
   }
 
   #conclude(sweep: RunningSweep, now: Instant, effects: SweepEffects): void {
@@ -220,7 +254,9 @@ export class Sweep {
     const isIsolated = now - this.receivedAt >= OUTAGE_MS;
     const isPathTested = (member: Member): boolean =>
       control !== undefined && (needs.usesLink(member) || !needs.usesLink(control));
-    const silent = [...this.unanswered].filter(([, one]) => isIsolated || isPathTested(one.member));
+    const silent = [...this.unanswered].filter(
+      ([, one]) => (isIsolated || isPathTested(one.member)) && !this.#lacksTcpPing(one),
+    );
     this.stop();
     this.hasConfirmed ||= silent.length > 0;
     const facts = {
@@ -230,11 +266,10 @@ export class Sweep {
       localHealth: needs.health.score,
       nacksExpected: 0,
       nacksReceived: 0,
-      tcp: "notTried",
       excusedMs: 0,
     } as const;
-    for (const [seq, { member, incarnation, relays }] of silent) {
-      effects.unreachable(member, { incarnation, seq, relays, ...facts });
+    for (const [seq, { member, incarnation, relays, tcp }] of silent) {
+      effects.unreachable(member, { incarnation, seq, relays, tcp, ...facts });
     }
   }
 }
