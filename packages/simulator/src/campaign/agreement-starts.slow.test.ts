@@ -124,14 +124,6 @@ test("tokens grow across a long halt, a recovery and a restart of all instances"
   expect(report).not.toHaveProperty("error");
 });
 
-test("no report is due for a ring that a seedless instance has only joined", async () => {
-  const setup = startSetupOf(500_124, [3, 7]);
-  const tally: Tally = {};
-  const report = await runTrial(new AgreementTrial(setup, tally), startPlanOf(setup));
-  expect(report).not.toHaveProperty("error");
-  expect(tally["meetings"]).toBe(3);
-});
-
 test.for([510_171, 510_288])(
   "no meeting is reported if the only survivor never had the first ring (seed %i)",
   async (seed) => {

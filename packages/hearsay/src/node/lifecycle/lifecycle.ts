@@ -34,7 +34,7 @@ import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { makeDriver } from "../../runtime/driver/make-driver.ts";
 import { reportStart } from "../../runtime/driver/reports.ts";
 import { reportConflict } from "./conflict-report.ts";
-import { compose, declareOwnSeed } from "../running/running-node.ts";
+import { compose, declareOwnSeed, mayBeSeed } from "../running/running-node.ts";
 import type { RunningNode } from "../running/running-node.ts";
 import { knowsOthers } from "../../gossip/bootstrap/api/seeds.ts";
 import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";
@@ -191,7 +191,7 @@ export class Lifecycle implements ShutdownNode {
     const result = await join.finally(() => this.#joins.delete(join));
     const running = this.#running;
     if (result.contacted.length > 0 && running !== undefined && knowsOthers(running.membership)) {
-      running.seeds.joinedByHand?.();
+      running.seeds.joinedByHand?.(result.contacted);
       this.subsystems.readiness.become("joined");
     }
     return result;
@@ -333,7 +333,7 @@ export class Lifecycle implements ShutdownNode {
     // Install the signal handlers before the first contact with the cluster. Until then, a signal
     // can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();
-    if (this.isOwnSeed && discovery === undefined && options.seeds.length === 0)
+    if (mayBeSeed(options, machine.address, bound))
       declareOwnSeed(running, this.#ports.clock.now());
     seeds.start();
     this.subsystems.start();

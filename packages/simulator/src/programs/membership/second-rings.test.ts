@@ -31,3 +31,36 @@ test("members that have returned after forceLeave count for the other side of a 
     { within: "10m" },
   );
 });
+
+test.each([
+  ["has no seeds", []],
+  ["is its own seed", ["a"]],
+])("a node that others have joined with join(), and that %s, restarts safely", async (_, seeds) => {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.3, 3] } });
+  const starts: string[] = [];
+  const program = (node: HearsayNode): void => {
+    quiet(node);
+    const job = ({ signal }: { signal: AbortSignal }): Promise<unknown> => {
+      starts.push(node.name);
+      return new Promise((resolve) => signal.addEventListener("abort", resolve));
+    };
+    node.single("billing", job, { policy: "majority" });
+  };
+  await cluster.run(async () => {
+    const first = await cluster.launch({ name: "a", seeds }, program);
+    for (const name of "bcd") {
+      const node = await cluster.launch({ name, seeds: [] });
+      await node.join("a");
+      program(node);
+    }
+    await cluster.sleep("10s");
+    await first.close();
+    await cluster.sleep("10s");
+    const before = [...starts];
+    expect(before.at(-1)).toMatch(/[bcd]/u);
+    await cluster.restart("a");
+    await cluster.sleep("20s");
+    expect(starts).toEqual(before);
+    expect(cluster.node("a").members()).toHaveLength(4);
+  });
+});

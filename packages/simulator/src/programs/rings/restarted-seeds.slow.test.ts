@@ -155,9 +155,13 @@ test("forty retired addresses do not delay the call to a restarted seed", async 
   });
 });
 
-test("a node without seeds does not wait", async () => {
+test.for([
+  { bind: "0.0.0.0:7946", seconds: 5 },
+  { bind: "0.0.0.0:0", seconds: 0 },
+])("a node without seeds waits only if others can know its port: $bind", async (scene) => {
   const { cluster, program, secondsToLock } = sceneOf();
-  expect(await secondsToLock(await cluster.launch({ name: "a" }, program))).toBe(0);
+  const node = await cluster.launch({ name: "a", bind: scene.bind }, program);
+  expect(await secondsToLock(node)).toBe(scene.seconds);
 });
 
 test("a new node in an old cluster starts a ring without the wait", async () => {
@@ -179,12 +183,15 @@ test("after a long partition, only the side with most of the listed addresses st
   expect(results.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
 });
 
-test("a restarted node without seeds starts a second ring, and the report gives the remedy", async () => {
+test("a seed that restarts in a partition starts a second ring, and the report gives the remedy", async () => {
   const { cluster, program, coded } = sceneOf();
   await cluster.form(["a", "b", "c"], (name) => ({ seeds: name === "a" ? [] : ["a"] }), program);
   await cluster.sleep("15s");
   await cluster.run(() => cluster.node("a").close());
+  cluster.partition(["a"], ["b", "c"]);
   await cluster.restart("a");
+  await cluster.sleep("10s");
+  cluster.repair();
   await cluster.until(() => coded("ERR_MEMORY_LOST").length > 0);
   expect(coded("ERR_MEMORY_LOST")[0]?.message).toMatch(/PostgreSQL.*lists all instances/u);
 });

@@ -26,6 +26,7 @@ function seedsOf(names: readonly string[]) {
     fetchList: async () => lines.push("fetch a list"),
     call: (addresses) => lines.push(`call ${addresses.join()}`),
     resolved: (addresses) => resolved.push(addresses.join()),
+    joined: () => lines.push("joined"),
     rng: { unit: () => 0.5 },
     resolver: {
       resolve: async (name) => {
@@ -124,6 +125,17 @@ test("a call looks the seeds up even while they are being joined, and survives a
   void seeds.call();
   expect(await take()).toEqual(["call 2"]);
   expect(resolved).toEqual(["", "1", "2"]);
+});
+
+test("the latest 16 addresses that the program has joined count as seeds", async () => {
+  const { seeds, take, resolved, resolve } = seedsOf(["one"]);
+  resolve("one", "1");
+  for (const address of ["x", "y", "x"]) seeds.joinedByHand([address as Address]);
+  void seeds.call();
+  expect(await take()).toEqual(["joined", "joined", "joined", "call 1,y,x"]);
+  const more = Array.from({ length: 15 }, (_, i) => `m${i}` as Address);
+  seeds.joinedByHand(more);
+  expect(resolved.at(-1)).toBe(["1", "x", ...more].join());
 });
 
 test("a node that knows members only from gossip fetches a list each second, until it has one", async () => {

@@ -57,8 +57,8 @@ export interface SeedSource {
    * instance.
    */
   endSearch?(): void;
-  /** Called when the program has joined a member explicitly. */
-  joinedByHand?(): void;
+  /** Called when the program has explicitly joined the members at these addresses. */
+  joinedByHand?(addresses: readonly Address[]): void;
   /** Stops, and removes the registration of this node. */
   withdraw?(): Promise<void>;
   stop(): void;
@@ -87,8 +87,13 @@ export interface SeedsOptions {
   readonly ask: (addresses: readonly Address[]) => void;
   /** Announces this node to the seeds at the given addresses, which may have restarted. */
   readonly call: (addresses: readonly Address[]) => void;
-  /** Called with an empty list at the start, and then with the result of each lookup. */
+  /**
+   * Called with an empty list at the start, and then with the addresses of the seeds after each
+   * lookup and each explicit join.
+   */
   readonly resolved: (addresses: readonly Address[]) => void;
+  /** Called after `resolved` when an explicit join has succeeded, so the node has met a member. */
+  readonly joined: () => void;
   readonly rng: Pick<Rng, "unit">;
 }
 
@@ -104,6 +109,12 @@ const MAX_DOUBLINGS = 5;
  */
 export const QUIET_START_MS = 3000;
 
+/**
+ * The number of explicitly joined addresses that count as seeds. Beyond the limit, the address that
+ * was joined longest ago is forgotten.
+ */
+const MAX_JOINED = 16;
+
 export class Seeds implements SeedSource {
   failed: JoinResult["failed"] = [];
   readonly #options: SeedsOptions;
@@ -115,6 +126,7 @@ export class Seeds implements SeedSource {
   #busy = false;
   #tries = 0;
   #addresses: readonly Address[] = [];
+  #joined: readonly Address[] = [];
   #isCalling = false;
   #cancelFetch: (() => void) | undefined;
 
@@ -149,7 +161,7 @@ export class Seeds implements SeedSource {
       await this.#lookUp();
       this.#isCalling = false;
     }
-    if (!this.#stopped) this.#options.call(this.#addresses);
+    if (!this.#stopped) this.#options.call(this.#allAddresses);
   }
 
   /**
@@ -168,17 +180,34 @@ export class Seeds implements SeedSource {
     this.#cancelFetch = clock.wake(later(clock.now(), RESPONSE_MS), () => void fetch());
   }
 
+  /**
+   * The joined nodes may have no seeds themselves. If such a node restarts, it would bootstrap a
+   * second ring unless the rings call it as they call a seed.
+   */
+  joinedByHand(addresses: readonly Address[]): void {
+    const earlier = this.#joined.filter((address) => !addresses.includes(address));
+    this.#joined = [...earlier, ...addresses].slice(-MAX_JOINED);
+    this.#options.resolved(this.#allAddresses);
+    this.#options.joined();
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#cancel?.();
     this.#cancelFetch?.();
   }
 
+  get #allAddresses(): readonly Address[] {
+    return [...new Set([...this.#addresses, ...this.#joined])];
+  }
+
   async #lookUp(): ReturnType<typeof resolveAll> {
     const { seeds, resolver, resolved } = this.#options;
     const result = await resolveAll(seeds, resolver);
-    if (result.addresses.length > 0 && !this.#stopped)
-      resolved((this.#addresses = result.addresses));
+    if (result.addresses.length > 0 && !this.#stopped) {
+      this.#addresses = result.addresses;
+      resolved(this.#allAddresses);
+    }
     return result;
   }
 
