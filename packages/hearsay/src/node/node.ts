@@ -1060,7 +1060,7 @@ export class HearsayNode<Metadata = unknown> {
   /** @internal Lets the agent keep rings open for as long as its clients are connected. */
   get openRings(): Pick<
     Rings,
-    "open" | "inheritedPolicy" | "find" | "followed" | "acquire" | "release"
+    "open" | "inheritedPolicy" | "find" | "named" | "workOnKeys" | "acquire" | "release"
   > {
     return this.#life.subsystems.need("rings");
   }

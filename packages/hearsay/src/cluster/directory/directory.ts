@@ -55,6 +55,14 @@ import type {
   RowVersion,
 } from "./wire.ts";
 
+export type DirectoryCommand =
+  /**
+   * Discovery has found the cluster. The survey is repeated, because an earlier survey may have
+   * reached only other newcomers.
+   */
+  | { readonly type: "survey" }
+  | { readonly type: "declareRing"; readonly name: string; readonly isOpen: boolean };
+
 export interface DirectoryOptions {
   readonly name: string;
   /** The boot time of the process, in seconds since 1970. */
@@ -92,7 +100,7 @@ const KEYS_A_MESSAGE = 8192;
 
 type RepairMessage = Exclude<DirectoryMessage, { readonly type: "changes" | "echo" }>;
 
-export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
+export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, GroupDirectory {
   readonly name = "hearsay.directory";
   readonly wire: TenantWire<DirectoryMessage> = wiring({
     capabilities: [HAS_DIRECTORY],
@@ -233,13 +241,16 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
     return this.own.isSettled(directoryKey(kind, name));
   }
 
-  handle(input: TenantInput<DirectoryMessage>, now: Instant, rng: Rng, effects: Effects): void {
+  handle(
+    input: TenantInput<DirectoryMessage, DirectoryCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
     const context = { now, rng, effects };
     if (input.type === "signal") this.#onSignal(input.signal, context);
     else if (input.type === "timeout") this.#onTimeout(context);
-    // The command is sent when discovery has found the cluster. The survey is repeated because an
-    // earlier survey may have reached only other newcomers.
-    else if (input.type === "command") this.own.restartSurvey();
+    else if (input.type === "command") this.#onCommand(input.command, context);
     else if (input.type !== "message") return;
     else if (input.isPosted === true) this.#onMessage(input.message, input.peer, context);
     else effects.drop("notLinked");
@@ -262,8 +273,7 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
   handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
     if (input.type !== "declare" && input.type !== "wake") return;
     const context = { now, rng, effects };
-    this.#wake(context);
-    this.own.raiseAbove(0, rng);
+    this.#join(context);
     if (input.type === "declare") {
       this.own.declare(directoryKey(input.kind, input.name), input.isOpen);
     }
@@ -276,6 +286,18 @@ export class Directory implements Tenant<DirectoryMessage>, GroupDirectory {
 
   restore(saved: Saved): void {
     restoreState(this, saved);
+  }
+
+  #onCommand(command: DirectoryCommand, context: DirectoryContext): void {
+    if (command.type === "survey") return this.own.restartSurvey();
+    this.#join(context);
+    this.own.declare(directoryKey("ring", command.name), command.isOpen);
+  }
+
+  /** Gives this node a row of its own. */
+  #join(context: DirectoryContext): void {
+    this.#wake(context);
+    this.own.raiseAbove(0, context.rng);
   }
 
   #wake(context: DirectoryContext): void {

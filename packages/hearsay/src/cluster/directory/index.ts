@@ -3,3 +3,5 @@
  * @module
  */
 export { Directory } from "./directory.ts";
+export type { DirectoryCommand } from "./directory.ts";
+export type { RingsDeclared } from "./table.ts";

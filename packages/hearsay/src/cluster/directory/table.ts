@@ -22,6 +22,12 @@ const MAX_ABSENT_ROWS = 1024;
  */
 const ABSENT_MS = OUTAGE_MS;
 
+/** Another member has begun or ceased to work on the keys of these rings. */
+export interface RingsDeclared {
+  readonly type: "ringsDeclared";
+  readonly names: readonly string[];
+}
+
 const NOBODY: readonly PeerId[] = [];
 
 interface KeptRow {
@@ -252,6 +258,8 @@ function report(
     if (names.length === 0) continue;
     context.effects.signalDirectory({ type: "changed", kind, peer, names, ...change });
   }
+  const event: RingsDeclared = { type: "ringsDeclared", names: [...namesAmong(keys, "ring")] };
+  if (event.names.length > 0) context.effects.notify(event);
 }
 
 /** The kinds whose changes are signalled to other protocols. */

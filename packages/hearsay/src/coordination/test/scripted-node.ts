@@ -72,7 +72,7 @@ export class ScriptedRingNode {
       database,
       rng: { below: () => 4 },
       membership: { suspicionMult: 4, probeIntervalMs: 1000 },
-      requests: () => ({}),
+      requests: () => ({ handlers: new Set() }),
       halted: () => (this.hasReportedHalt = true),
     } as never);
     this.see("a", { tags: this.tags });
@@ -120,9 +120,11 @@ export class ScriptedRingNode {
   #running(): object {
     return {
       seeds: {},
+      // The other members have declared nothing, so they all own keys.
+      directory: { name: "directory", membersWith: () => [], member: () => 1 },
       machine: { deadline: Infinity },
       driver: {
-        command: (_: string, command: Sent) => this.#obey(command),
+        command: (to: string, command: Sent) => to === "directory" || this.#obey(command),
         post: (_: string, command: Sent) => this.#obey(command),
         troubles: { wokenAt() {} },
       },

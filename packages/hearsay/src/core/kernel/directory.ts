@@ -13,9 +13,9 @@ import type { PeerId } from "./ids.ts";
 /**
  * The kind of a name in the directory. Each kind has its own namespace. A node that broadcasts by
  * flooding declares the empty name with the kind `flood`. The kind `idle` marks an open store as
- * empty and unused.
+ * empty and unused. With the kind `ring`, a member works on the keys of that ring.
  */
-export type DirectoryKind = "topic" | "store" | "flood" | "durable" | "idle";
+export type DirectoryKind = "topic" | "store" | "flood" | "durable" | "idle" | "ring";
 
 /** The zones and ring positions of members, relative to this node. */
 export interface MemberPlaces {

@@ -146,6 +146,7 @@ function makeRequests(
     endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
     command: (command) => host.need().driver.post(machine().name, command),
     ring: (name) => rings.followed(name),
+    handlerChanged: (name) => rings.workers.review([name]),
     maxValueBytes: () => machine().maxValueBytes,
     whenRead: (callback) => host.need().driver.whenRead(callback),
   });

@@ -92,6 +92,7 @@ export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots)
         openFeed<z.input<typeof ringEventSchema>>(slots, (feed) => {
           const { ring, release } = rings.hold(params.ring, ringOptionsOf(query));
           feed.onEnd(release);
+          node.openRings.workOnKeys(ring);
           const report = (type: "open" | "moved"): void => {
             if (feed.isFull) return feed.fail(tooSlow());
             const hasOwners = ring.refusal === undefined;
@@ -107,12 +108,12 @@ export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots)
       operation: "getOwners",
       role: "read",
       summary:
-        "the member that owns a key; chosen among all members if the ring is not open on this agent",
+        "the member that owns a key; chosen among all members if no member has the ring open",
       query: { count },
       answer: ownersSchema,
       errors: ["ERR_NO_OWNER", "ERR_QUERY", "ERR_STATE"],
       handle: ({ params: { ring, key }, query }) =>
-        ownersJson(node.openRings.followed(ring), key, Number(query.count ?? 1)),
+        ownersJson(node.openRings.named(ring), key, Number(query.count ?? 1)),
     }),
   ];
 }

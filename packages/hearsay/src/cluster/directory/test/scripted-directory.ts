@@ -5,6 +5,7 @@ import { RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Address, ChannelSet, DirectoryInput, Instant } from "../../../core/kernel/index.ts";
 import type { NodeSignal, PeerId, SessionEnd, TenantInput } from "../../../core/kernel/index.ts";
 import type { TenantEffect } from "../../../core/kernel/index.ts";
+import type { DirectoryCommand } from "../directory.ts";
 import { Directory } from "../directory.ts";
 import type { DirectoryMessage, RowChanges, RowVersion } from "../wire.ts";
 
@@ -119,7 +120,7 @@ export class ScriptedDirectory {
     return this.run(0);
   }
 
-  input(input: TenantInput<DirectoryMessage>): this {
+  input(input: TenantInput<DirectoryMessage, DirectoryCommand>): this {
     this.machine.handle(input, this.now, this.#rng, this.#recorded);
     return this.run(0);
   }

@@ -127,6 +127,10 @@ export class Handlers {
     this.#builtIn.set(name, handler);
   }
 
+  has(name: string): boolean {
+    return this.#byName.has(name);
+  }
+
   get names(): string[] {
     return [...this.#byName.keys()];
   }

@@ -37,7 +37,7 @@ export interface KeyOwners {
   readonly options: { readonly isStrict: boolean };
   owner(key: string): string;
   owners(key: string, count: number): string[];
-  servesKey(key: string): boolean;
+  isMine(key: string): boolean;
 }
 
 /** Counters of requests since the node started, including the requests of maps and adapters. */
@@ -72,6 +72,8 @@ export interface NodeRequestsDependencies extends Omit<
   attemptsOf(id: number): Attempts;
   /** Returns the ring whose owners receive the requests with this name. */
   ring(name: string): KeyOwners;
+  /** Called when the handler with this name has been added or removed. */
+  handlerChanged(name: string): void;
   /** @throws HearsayError `ERR_STATE` if the node is not running */
   command(command: RequestsCommand): void;
 }
@@ -137,12 +139,12 @@ export class NodeRequests implements Subsystem {
   constructor(dependencies: NodeRequestsDependencies) {
     this.#dependencies = dependencies;
     this.handlers = new Handlers({
-      isMine: (name, key) =>
-        dependencies.checksOwner(name) || dependencies.ring(name).servesKey(key),
+      isMine: (name, key) => dependencies.checksOwner(name) || dependencies.ring(name).isMine(key),
       ...dependencies,
       before: (name, key) => this.#before(name, key),
       changed: (handler, isPresent) => {
         if (dependencies.isRunning()) dependencies.command({ type: "handler", handler, isPresent });
+        dependencies.handlerChanged(handler);
       },
     });
   }

@@ -8,7 +8,6 @@ import type { ReportedJob } from "../../../cluster/diagnosis/api/index.ts";
 import { channelsIn } from "../../../gossip/swim/index.ts";
 import { isLargeCluster, nextTurn, paced, workersFor } from "../../../runtime/calls/pacing.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
-import { WORK_REQUESTS } from "../../rings/api/idle-owners.ts";
 import type { Rings } from "../../rings/api/rings.ts";
 import { WorkTable } from "./cluster-work.ts";
 import type { ClusterWork } from "./cluster-work.ts";
@@ -17,6 +16,7 @@ import { boundedWork, isMemberWork } from "./member-work.ts";
 import type { MemberWork } from "./member-work.ts";
 import type { Singles } from "./singles.ts";
 
+const WORK_REQUESTS = "hearsay.work";
 const ANSWER_MS = 2 * RESPONSE_MS;
 /**
  * No further member is asked after this time, so that the result arrives before a command's timeout
@@ -62,11 +62,8 @@ export class WorkSurvey implements Subsystem {
   start(): void {
     this.#rings
       .requests()
-      ?.handlers.addBuiltIn(
-        WORK_REQUESTS,
-        (scope) =>
-          this.#rings.idleOwners.answer(scope) ??
-          boundedWork(this.#own(scope === "failing" ? scope : "all")),
+      ?.handlers.addBuiltIn(WORK_REQUESTS, (scope) =>
+        boundedWork(this.#own(scope === "failing" ? scope : "all")),
       );
   }
 

@@ -21,30 +21,10 @@ export interface RingContext {
   readonly buffer: EventBuffer;
   readonly joinTime: { readonly isAway: boolean };
   readonly haltMs: number;
-  readonly idleOwners: { noteUse(ring: UsedRing, use: keyof RingUse): void };
+  readonly workers: { among(members: readonly MemberView[], ring: string): readonly MemberView[] };
   forget(ring: { readonly name: string }): void;
   visibleMembers(): readonly MemberView[];
   reportHalt(message: string, why: string, lasting: Lasting): void;
-}
-
-/** How a ring has been used since it was opened. */
-export interface RingUse {
-  /** The program has called `isMine`. */
-  asksIsMine: boolean;
-  /** The program, or a request, has called `owner` or `owners`. */
-  namesOwners: boolean;
-  /** The handler with the ring's name has received a request for a key. */
-  servesKeys: boolean;
-  /** An idle owner has been reported. */
-  isReported: boolean;
-}
-
-/** The part of a `Ring` that the check for idle owners needs. */
-export interface UsedRing {
-  readonly name: string;
-  readonly options: { readonly isStrict: boolean };
-  readonly members: readonly string[];
-  readonly use: RingUse;
 }
 
 /** The context for components that send requests to other members. */

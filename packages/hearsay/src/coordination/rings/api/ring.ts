@@ -26,6 +26,7 @@ import {
   sameView,
 } from "../../../cluster/ownership/index.ts";
 import type { CurrentOwners, NoOwnerReason, Refused } from "../../../cluster/ownership/index.ts";
+import type { MemberView } from "../../../gossip/swim/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Group } from "../../agreement/api/group.ts";
@@ -39,7 +40,7 @@ import { LeasedViewSource } from "./leased-view-source.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { policyOf, ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
-import type { RingContext, RingUse } from "./ring-context.ts";
+import type { RingContext } from "./ring-context.ts";
 
 /** The owner of a key before and after a change. */
 export interface KeyMove {
@@ -91,13 +92,8 @@ export class Ring {
    * @internal
    */
   allowsLocks = false;
-  /** @internal */
-  readonly use: RingUse = {
-    asksIsMine: false,
-    namesOwners: false,
-    servesKeys: false,
-    isReported: false,
-  };
+  /** @internal Whether only the members that have the ring or its handler own keys. */
+  dependsOnWorkers: boolean;
   readonly #rings: RingContext;
   readonly #group: Group | undefined;
   /** In a strict ring, the owners come from the agreed view. */
@@ -114,13 +110,14 @@ export class Ring {
   #isEnded = false;
   #isClosed = false;
 
-  /** `group` is `undefined` for the default ring, which requests use when no ring is open. */
+  /** `group` is `undefined` for a ring that is not open, and only names owners. */
   constructor(name: string, options: ResolvedRingOptions, rings: RingContext, group?: Group) {
     this.name = name;
     this.options = options;
     this.#rings = rings;
     this.#group = group;
     this.#leased = group && options.isStrict ? new LeasedViewSource(group, rings.self) : undefined;
+    this.dependsOnWorkers = this.#leased === undefined && options.tags.size === 0;
     this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
     this.#emitter = new Emitter(
       (error) => rings.host.threw("a watcher of a ring", error),
@@ -152,7 +149,6 @@ export class Ring {
    *   `ERR_OPTION`, `ERR_STATE`
    */
   owner(key: string): string {
-    this.use.namesOwners = true;
     const owner = this.#ownerOf(key);
     if (typeof owner === "string") return owner;
     const message = `ring ${this.name} has no owner here for ${JSON.stringify(key)}: ${owner.words}`;
@@ -175,17 +171,6 @@ export class Ring {
    * assign owners or is not running.
    */
   isMine(key: string): boolean {
-    if (!this.use.asksIsMine) this.#rings.idleOwners.noteUse(this, "asksIsMine");
-    return this.#isMine(key);
-  }
-
-  /** @internal The variant of `isMine` for incoming requests. */
-  servesKey(key: string): boolean {
-    if (!this.use.servesKeys) this.#rings.idleOwners.noteUse(this, "servesKeys");
-    return this.#isMine(key);
-  }
-
-  #isMine(key: string): boolean {
     if (this.#isClosed || this.#rings.host.running === undefined) {
       checkKey(key);
       return false;
@@ -342,7 +327,7 @@ export class Ring {
     if (this.#isSeenStale) {
       const rings = this.#rings;
       const isReady = rings.groups.readiness.by !== undefined;
-      const members = isReady ? rings.visibleMembers() : [];
+      const members = isReady ? this.#candidates() : [];
       const draining = rings.groups.draining.withoutKeys(members);
       const { degraded } = rings.groups;
       const view = isReady ? makeView(members, this.options, draining, degraded) : NO_VIEW;
@@ -352,6 +337,11 @@ export class Ring {
       this.#isSeenStale = false;
     }
     return this.#seen;
+  }
+
+  #candidates(): readonly MemberView[] {
+    const members = this.#rings.visibleMembers();
+    return this.dependsOnWorkers ? this.#rings.workers.among(members, this.name) : members;
   }
 
   get #halt(): Halt | undefined {

@@ -18,7 +18,7 @@ function setUp(options: RingOptions = {}) {
 describe("owners", () => {
   test("reads see new members at once, and watchers get one change for all", async () => {
     const { node, clock, rings, ring, changes } = setUp();
-    expect([rings.followed("r") === ring, rings.followed("other").members]).toEqual([true, ["a"]]);
+    expect([rings.named("r") === ring, rings.followed("other").members]).toEqual([true, ["a"]]);
     node.see("b");
     node.see("c");
     expect([ring.members.join(""), rings.followed("other").members.join("")]).toEqual([

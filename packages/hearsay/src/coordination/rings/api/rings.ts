@@ -9,6 +9,7 @@
  */
 import { timingOf } from "../../agreement/protocol/index.ts";
 import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
+import type { RingsDeclared } from "../../../cluster/directory/index.ts";
 import { HearsayError, LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { DatabaseServices, NodeEvent, Rng } from "../../../core/kernel/index.ts";
 import type { MemberEvent, MemberView, MembershipConfig } from "../../../gossip/swim/index.ts";
@@ -19,9 +20,9 @@ import { RowTicks } from "../../agreement/api/row-ticks.ts";
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { OwnHalt } from "./ring-context.ts";
-import { DEFAULT_RING, IdleOwners } from "./idle-owners.ts";
 import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
+import { KeyWorkers } from "./key-workers.ts";
 import { Ring } from "./ring.ts";
 import {
   arbiterOf,
@@ -57,6 +58,8 @@ interface OpenRing {
    */
   isImplicit: boolean;
   users: number;
+  /** See `Rings.followed`. */
+  router?: Ring;
 }
 
 /**
@@ -85,7 +88,7 @@ export class Rings implements Subsystem {
   readonly buffer: EventBuffer;
   readonly requests: RingsParts["requests"];
   readonly joinTime: JoinTime;
-  readonly idleOwners: IdleOwners = new IdleOwners(this);
+  readonly workers: KeyWorkers = new KeyWorkers(this);
   /** A halt is reported after this time, which is longer than an election takes. */
   readonly haltMs: number;
   /**
@@ -129,6 +132,7 @@ export class Rings implements Subsystem {
   open(name: string, options: RingOptions): Ring {
     const open = this.#opened(name, options);
     open.isImplicit = false;
+    this.workOnKeys(open.ring);
     return open.ring;
   }
 
@@ -173,20 +177,36 @@ export class Rings implements Subsystem {
     this.#openWatchers.set(name, watcher);
   }
 
+  /** Makes this node own keys of an open ring, until the ring closes. */
+  workOnKeys(ring: Ring): void {
+    if (!ring.dependsOnWorkers) return;
+    this.workers.setOpen(ring.name, true);
+    ring.expire();
+    ring.refresh();
+  }
+
+  /** The ring that names the owners of keys, even if this node does not have it open. */
+  named(name: string): Ring {
+    return this.find(name) ?? new Ring(name, resolveRingOptions({}), this);
+  }
+
   /**
-   * The ring that routes requests with this name: the open ring of that name, or otherwise the ring
-   * of all members.
+   * The ring that routes requests with this name. A request skips the members that lack its
+   * handler, so it ranks all members, and never waits for their declarations.
    */
   followed(name: string): Ring {
     const open = this.#open.get(name);
-    if (open !== undefined) return open.ring;
-    return (this.#defaultRing ??= new Ring(DEFAULT_RING, resolveRingOptions({}), this));
+    if (open === undefined) {
+      return (this.#defaultRing ??= this.#router("of all members", resolveRingOptions({})));
+    }
+    const { ring } = open;
+    return ring.dependsOnWorkers ? (open.router ??= this.#router(name, ring.options)) : ring;
   }
 
   /** Removes a ring that has been closed. */
   forget({ name }: Pick<Ring, "name">): void {
     this.#open.delete(name);
-    this.idleOwners.forget(name);
+    this.workers.setOpen(name, false);
     this.#openWatchers.get(name)?.();
   }
 
@@ -223,15 +243,19 @@ export class Rings implements Subsystem {
   }
 
   start(): void {
-    this.idleOwners.start();
+    this.workers.start();
     this.#changed();
   }
 
   deliver(event: NodeEvent): boolean {
+    if (event.type === "ringsDeclared") {
+      this.workers.review((event as RingsDeclared).names);
+      this.#changed();
+      return true;
+    }
     if (event.type === "degradedChanged") this.#changed();
     if (!MEMBER_CHANGES.has(event.type)) return false;
     this.joinTime.handleEvent(event);
-    this.idleOwners.handleEvent(event);
     this.groups.draining.update((event as MemberEvent).member);
     if (event.type === "join") this.#joinExchanges.memberAdded();
     this.#changed();
@@ -257,7 +281,6 @@ export class Rings implements Subsystem {
 
   close(error: Error): void {
     this.#ended = error;
-    this.idleOwners.close();
     for (const tick of this.rowTicks?.endAll() ?? []) tick.giveUp();
     this.#invalidate();
     for (const { ring } of this.#open.values()) ring.end(error);
@@ -299,6 +322,12 @@ export class Rings implements Subsystem {
     return open;
   }
 
+  #router(name: string, options: ResolvedRingOptions): Ring {
+    const ring = new Ring(name, options, this);
+    ring.dependsOnWorkers = false;
+    return ring;
+  }
+
   #changed(): void {
     this.#invalidate();
     if (this.#isRefreshDue || this.#open.size === 0) return;
@@ -312,6 +341,9 @@ export class Rings implements Subsystem {
   #invalidate(): void {
     this.#members = undefined;
     this.#defaultRing?.expire();
-    for (const { ring } of this.#open.values()) ring.expire();
+    for (const { ring, router } of this.#open.values()) {
+      ring.expire();
+      router?.expire();
+    }
   }
 }
