@@ -3,6 +3,5 @@
  * @module
  */
 export { Ordered } from "./ordered.ts";
-export { resolveOrderOptions } from "./config.ts";
 export type { OrderOptions } from "./config.ts";
 export type { OrderCommand, Skipped } from "./ordered.ts";
