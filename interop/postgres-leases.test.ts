@@ -5,7 +5,7 @@ import { postgres, postgresSchema } from "hearsay/postgres";
 import type { Pool, PoolConfig } from "pg";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { previousPostgres } from "../checks/promises/simulated.mjs";
-import { LOOPBACK } from "../scripts/gate.mjs";
+import { isNightly, LOOPBACK, sized } from "../scripts/gate.mjs";
 import type { Services } from "./test/database-calls.ts";
 import { MANUAL_POOL } from "./test/manual-pool.ts";
 import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
@@ -36,6 +36,7 @@ function renewAll(arbiter: Arbiter, names: string[]): Promise<unknown[]> {
   return Promise.all(names.map(outcomeOf));
 }
 
+const eightOf = (names: string[]): string[] => names.filter((_, i) => i % 13 === 0);
 const allStored = (names: string[]): string[] => names.map(() => "stored");
 
 describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
@@ -72,12 +73,12 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     return (command: string) => session.query(command);
   };
 
-  const rejectRow = async (name: string, action: string): Promise<void> => {
+  const rejectRows = async (names: string[], action: string): Promise<void> => {
     onTestFinished(() => admin.query("DROP FUNCTION reject CASCADE").then(() => {}));
     await admin.query(
       `CREATE FUNCTION reject() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN ${action}; RETURN NEW; END$$;
       CREATE TRIGGER reject BEFORE INSERT OR UPDATE ON hearsay.arbiter
-      FOR EACH ROW WHEN (NEW.name = '${name}') EXECUTE FUNCTION reject()`,
+      FOR EACH ROW WHEN (NEW.name IN ('${names.join("', '")}')) EXECUTE FUNCTION reject()`,
     );
   };
 
@@ -102,7 +103,8 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
         ),
       );
       expect(second.filter(Boolean)).toHaveLength(50);
-      expect(statements).toBe(4);
+      // The update runs twice if it is late.
+      expect([4, 5]).toContain(statements);
       expect((await pool.query("SHOW lock_timeout")).rows).toEqual([{ lock_timeout: "0" }]);
     });
 
@@ -126,6 +128,29 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
       const outcomes = (await waiting).filter((one) => !`${one}`.includes("session has locked"));
       expect(outcomes).toEqual(outcomes.map(() => outcome));
     });
+
+    test.each(["insert", "update"])(
+      "eight rejected rows of an %s fail only their own swaps, without a search",
+      async (kind) => {
+        const pool = poolWith(optionsOf());
+        const sent = new Set<string>();
+        const arbiter = await connect((text, values) => {
+          sent.add(text + values.join());
+          return pool.query(text, values);
+        });
+        const names = freshNames(100);
+        const bad = eightOf(names);
+        if (kind === "update") await renewAll(arbiter, names);
+        await rejectRows(bad, "RAISE 'no'");
+        sent.clear();
+        const failure = { mayHaveRun: false, message: expect.stringContaining('"no" (P0001)') };
+        expect(await renewAll(arbiter, names)).toMatchObject(
+          names.map((name) => (bad.includes(name) ? failure : "stored")),
+        );
+        // The read, the write, the test of each row, and the write without the rejected rows.
+        expect(sent.size).toBe(4);
+      },
+    );
 
     test("of this release and the previous one, exactly one wins each swap", async () => {
       const pools = [poolWith(optionsOf()), poolWith(optionsOf())];
@@ -161,21 +186,22 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     const [bad = "", ...others] = freshNames(10);
     await renewAll(arbiter, others.slice(0, 5));
     await renew(arbiter, bad);
-    await rejectRow(bad, action);
+    await rejectRows([bad], action);
     expect(await renewAll(arbiter, [bad, ...others])).toMatchObject([
       { code: "ERR_DATABASE", mayHaveRun: false, message: expect.stringContaining(code) },
       ...allStored(others),
     ]);
   });
 
-  test("a locked table costs two statements, however many swaps time out", async () => {
+  test("a locked table costs at most three statements, however many swaps time out", async () => {
     const pool = poolWith({ statement_timeout: 1000 });
     const arbiter = await connect(pool);
     await inTransaction("LOCK hearsay.arbiter");
     let statements = 0;
     pool.on("acquire", () => statements++);
     const swaps = freshNames(50).map((name) => arbiter.swap(name, "v", "").catch(() => "failed"));
-    expect([new Set(await Promise.all(swaps)), statements]).toEqual([new Set(["failed"]), 2]);
+    expect(new Set(await Promise.all(swaps))).toEqual(new Set(["failed"]));
+    expect(statements).toBeLessThanOrEqual(3);
   });
 
   test("swaps whose answer is lost are neither refused nor repeated", async () => {
@@ -190,13 +216,79 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
     expect(await renewAll(arbiter, names)).toMatchObject(names.map(() => ({ mayHaveRun: true })));
   });
 
-  test("100 jobs run with a distant database, and a locked row stops only its job", async () => {
+  test.each(["the statement", "the answer"])(
+    "if a silent connection loses %s, another connection stores all swaps",
+    async (lost) => {
+      const pool = poolWith();
+      const sizes: number[] = [];
+      let first: Promise<unknown> = Promise.resolve();
+      const arbiter = await connect(async (text, values) => {
+        if (!text.includes("SKIP LOCKED")) return pool.query(text, values);
+        if (sizes.push(JSON.parse(values[0]!).length) > 1)
+          return first.then(() => pool.query(text, values));
+        if (lost === "the answer") first = pool.query(text, values);
+        return new Promise(() => {});
+      });
+      const names = freshNames(100);
+      await renewAll(arbiter, names);
+      const versions = await Promise.all(names.map((name) => renew(arbiter, name, "new")));
+      expect(await Promise.all(names.map((name) => arbiter.read(name)))).toEqual(
+        versions.map((version) => ({ version, value: "new" })),
+      );
+      expect(sizes).toEqual([100, 100]);
+    },
+  );
+
+  test.each(sized([200], [0, 200]))(
+    "under serializable, nodes that renew their own rows at once all succeed: %i other rows",
+    async (idleRows) => {
+      // Slow commits make the transactions overlap.
+      const slow = await PostgresServer.create({
+        default_transaction_isolation: "serializable",
+        fsync: "on",
+        commit_delay: "20000",
+        commit_siblings: "0",
+      });
+      onTestFinished(() => slow.remove());
+      const nodes: { arbiter: Arbiter; names: string[] }[] = [];
+      for (let i = 0; i < (idleRows === 0 ? 6 : sized(10, 20)); i++) {
+        const [arbiter, names] = [
+          await connect(slow.pool({ max: MANUAL_POOL.max })),
+          freshNames(5),
+        ];
+        await renewAll(arbiter, names);
+        nodes.push({ arbiter, names });
+      }
+      await Promise.all(
+        freshNames(idleRows).map((name) => renew(nodes[0]!.arbiter, name, "x".repeat(300))),
+      );
+      // With statistics, a combined statement scans the small table, and so conflicts with all others.
+      await slow.query("ANALYZE");
+      await Promise.all(
+        nodes.map(async ({ arbiter, names }) => {
+          for (let round = 0; round < sized(4, 20); round++)
+            expect(await renewAll(arbiter, names)).toEqual(allStored(names));
+        }),
+      );
+    },
+  );
+
+  /** Runs 100 jobs on a database that is 160 ms away. `silenceOne` kills the next renewal. */
+  const distantJobs = async () => {
     const pool = poolWith();
-    let statements = 0;
+    const counts = { statements: 0 };
+    let isSilent = false;
     // Each statement holds one of the pool's connections for a round trip of 160 ms.
     const database = postgres(async (text, values) => {
       const client = await pool.connect();
-      statements++;
+      counts.statements++;
+      if (isSilent && text.includes("SKIP LOCKED")) {
+        isSilent = false;
+        // Real time: the connection stays silent until the pool's `query_timeout`.
+        await new Promise((resolve) => setTimeout(resolve, MANUAL_POOL.query_timeout));
+        client.release(true);
+        throw new Error("Query read timeout");
+      }
       // Real time: the sleep is the network's latency, and the test waits only for conditions.
       await new Promise((resolve) => setTimeout(resolve, 160));
       return client.query(text, values).finally(() => client.release());
@@ -213,17 +305,40 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
       node.single(name, ({ signal }) => (signals.set(name, signal), once(signal, "abort")));
     }
     await expect.poll(() => signals.size, TIMEOUT).toBe(100);
-    const runs = new Map(signals);
+    return { names, runs: new Map(signals), counts, silenceOne: () => (isSilent = true) };
+  };
+
+  const roundOf = async (name: string): Promise<number> => {
+    const { rows } = await admin.query("SELECT value FROM hearsay_arbiter WHERE name = $1", [name]);
+    return JSON.parse(rows[0].value).round;
+  };
+
+  test.runIf(isNightly)(
+    "of 100 jobs, a silent connection aborts none, and eight rejected rows abort eight",
+    async () => {
+      const { names, runs, silenceOne } = await distantJobs();
+      const bad = eightOf(names);
+      const abortedAfterALease = async (): Promise<string[]> => {
+        const round = await roundOf(names[1]!);
+        await expect.poll(() => roundOf(names[1]!), TIMEOUT).toBeGreaterThan(round + 14);
+        return names.filter((name) => runs.get(name)?.aborted);
+      };
+      expect(await abortedAfterALease()).toEqual([]);
+      silenceOne();
+      expect(await abortedAfterALease()).toEqual([]);
+      await rejectRows(bad, "RAISE 'no'");
+      expect(await abortedAfterALease()).toEqual(bad);
+    },
+  );
+
+  test("100 jobs run with a distant database, and a locked row stops only its job", async () => {
+    const { names, runs, counts } = await distantJobs();
     const [locked = "", other = ""] = names;
-    const round = async (): Promise<number> =>
-      JSON.parse(
-        (await admin.query("SELECT value FROM hearsay_arbiter WHERE name = $1", [other])).rows[0]
-          .value,
-      ).round;
-    const [roundBefore, statementsBefore] = [await round(), statements];
+    const [roundBefore, statementsBefore] = [await roundOf(other), counts.statements];
     await inTransaction("SELECT FROM hearsay_arbiter WHERE name = $1 FOR UPDATE", [locked]);
     await expect.poll(() => runs.get(locked)?.aborted, TIMEOUT).toBe(true);
     expect(names.filter((name) => runs.get(name)?.aborted)).toEqual([locked]);
-    expect((statements - statementsBefore) / ((await round()) - roundBefore)).toBeLessThan(20);
+    const rounds = (await roundOf(other)) - roundBefore;
+    expect((counts.statements - statementsBefore) / rounds).toBeLessThan(20);
   });
 });

@@ -9,8 +9,12 @@ import { CombinedCalls } from "./combined-calls.ts";
 import type { RunStatement } from "./combined-calls.ts";
 import { DURABLE_COMMIT, IS_READ_ONLY } from "./postgres-database.ts";
 import type { PostgresDatabase } from "./postgres-database.ts";
+import { rejectedIndexesIn, rowTestOf } from "./rejected-rows.ts";
 
 type Kind = keyof PostgresStatements;
+
+/** After this many serialization failures in a row, `CombinedCalls` considers plain statements. */
+const COMBINED_ATTEMPTS = 3;
 
 const CALLS =
   "SELECT c->>0 AS cluster, c->>1 AS name, c->>2 AS key, c->>3 AS value, c->>4 AS expected " +
@@ -39,14 +43,26 @@ export function combinedStatements(
   let firstName: string | undefined;
   let hasSeveralNames = false;
   const runnerOf = (kind: Kind): RunStatement => {
-    const run: RunStatement = (...args) => postgres.rows("leases", combined[kind], ...args);
-    const calls = new CombinedCalls(run, kind !== "read");
+    const plain: RunStatement = (...args) => postgres.rows("leases", single[kind], ...args);
+    const calls = new CombinedCalls({
+      kind,
+      plain,
+      combined: (values, { signal }) =>
+        postgres.rows("leases", combined[kind], values, { signal, attempts: COMBINED_ATTEMPTS }),
+      usesIndex: (...args) =>
+        postgres.rows("leases", `EXPLAIN ${single[kind]}`, ...args).then(
+          (plan) => !JSON.stringify(plan).includes("Seq Scan"),
+          () => false,
+        ),
+      findRejected: (parameter, options) =>
+        postgres
+          .rows("leases", rowTestOf(combined[kind], parameter), [], options)
+          .then(() => [], rejectedIndexesIn),
+    });
     return (values, options) => {
       const [, name = "", key = name] = values;
       hasSeveralNames ||= name !== (firstName ??= name);
-      return hasSeveralNames
-        ? calls.call(name, key, values, options)
-        : postgres.rows("leases", single[kind], values, options);
+      return hasSeveralNames ? calls.call(name, key, values, options) : plain(values, options);
     };
   };
   return { read: runnerOf("read"), insert: runnerOf("insert"), update: runnerOf("update") };
@@ -56,7 +72,8 @@ export function combinedStatements(
 function statementsOf(table: string, seesDefault: boolean): PostgresStatements {
   const clusters = seesDefault ? "'', calls.cluster" : "calls.cluster";
   const records = `${table} AS r ON r.cluster IN (${clusters}) AND r.name = calls.name`;
-  const matches = `calls JOIN ${records} AND r.version = expected`;
+  // A row that already has the new version matches too, which makes the update idempotent.
+  const matches = `calls JOIN ${records} AND r.version IN (expected, calls.key)`;
   return {
     read:
       `SELECT (${IS_READ_ONLY})::text AS standby, calls.name AS key, r.cluster, r.version, r.value ` +
@@ -72,7 +89,8 @@ function statementsOf(table: string, seesDefault: boolean): PostgresStatements {
       `WITH calls AS (${WRITES}), free AS MATERIALIZED (SELECT r.cluster, r.name, calls.key, ` +
       `calls.value, expected FROM ${matches} FOR NO KEY UPDATE OF r SKIP LOCKED), ` +
       `stored AS (UPDATE ${table} AS r SET version = free.key, value = free.value FROM free ` +
-      "WHERE r.cluster = free.cluster AND r.name = free.name AND r.version = free.expected " +
+      "WHERE r.cluster = free.cluster AND r.name = free.name " +
+      "AND r.version IN (free.expected, free.key) " +
       `RETURNING free.key, ${DURABLE_COMMIT} AS durability) ` +
       "SELECT calls.key, (stored.key IS NULL)::text AS locked, stored.durability " +
       `FROM ${matches} LEFT JOIN stored ON stored.key = calls.key`,

@@ -23,7 +23,7 @@ export interface PgConnection {
 
 /**
  * The names of the statements that were prepared on each connection. A connection is discarded
- * after any error.
+ * after any error of such a statement.
  */
 const PREPARED = new WeakMap<PgConnection, Set<string>>();
 

@@ -67,3 +67,19 @@ test("a client that fails between two calls is discarded, and the next call gets
   await nextIteration();
   expect(released).toEqual([error, undefined]);
 });
+
+test.each([
+  ["P0001", "keeps"],
+  ["40001", "keeps"],
+  ["57P01", "discards"],
+])("after %s in an ordinary statement, the pool %s the connection", async (code, fate) => {
+  const error = Object.assign(new Error("scripted"), { code });
+  const query = (_: string, __: string[], done: (error: unknown) => void): void => done(error);
+  const released: unknown[] = [];
+  const connect = (take: (...given: unknown[]) => void): void =>
+    take(undefined, Object.assign(new EventEmitter(), { query }), (e: unknown) => released.push(e));
+  const pool = PgPool.of({ Client: Object, idleCount: 0, connect }) as PgPool;
+  const call = new Promise((resolve, reject) => pool.call("SELECT", [], { resolve, reject }));
+  await expect(call).rejects.toBe(error);
+  expect(released).toEqual([fate === "keeps" ? undefined : error]);
+});

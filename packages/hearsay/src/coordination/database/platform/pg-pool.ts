@@ -8,7 +8,7 @@ import type { Waiter } from "../../../core/kernel/index.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 import { Submittable } from "./pg-call.ts";
 import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
-import { driverError, NoConnection, SQLSTATE } from "./postgres-errors.ts";
+import { driverError, isRowRejection, NoConnection, SQLSTATE } from "./postgres-errors.ts";
 
 interface Client {
   /** This property is missing with `pg-native`. */
@@ -163,7 +163,7 @@ export class PgPool {
 
 /**
  * A client that is checked out of the pool. Any error releases the client, and the pool then
- * discards it.
+ * discards it, unless the server has merely rolled back an ordinary statement.
  */
 class Checkout {
   calls = 0;
@@ -171,6 +171,7 @@ class Checkout {
   readonly #client: Client;
   readonly #release: Callback;
   #done: Callback | undefined;
+  #isPlain = false;
 
   constructor(client: Client, release: Callback) {
     this.#client = client;
@@ -183,6 +184,7 @@ class Checkout {
     const client = this.#client;
     this.calls++;
     this.#done = done;
+    this.#isPlain = name === undefined;
     try {
       if (name === undefined || client.connection === undefined || client.pipeline === true) {
         client.query(text, values, this.end);
@@ -202,7 +204,13 @@ class Checkout {
   readonly end: Callback = (error, result) => {
     const done = this.#done;
     this.#done = undefined;
-    if (error) this.release(error);
+    if (error) this.release(this.#isPlain && leavesConnectionUsable(error) ? undefined : error);
     done?.(error, result);
   };
+}
+
+/** Leases are retried after these errors, and a new connection would cost several round trips. */
+function leavesConnectionUsable(error: unknown): boolean {
+  const { code } = driverError(error);
+  return isRowRejection(code) || code === SQLSTATE.serializationFailure;
 }

@@ -3,6 +3,7 @@
  * connections to a standby.
  * @module
  */
+import crypto from "node:crypto";
 import { MINUTE_MS, optionError, RESPONSE_MS, waitFor } from "../../../core/kernel/index.ts";
 import type { AbortOptions, Waiter } from "../../../core/kernel/index.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
@@ -29,12 +30,17 @@ import type { Connections, Lane, Statement } from "./statement-limit.ts";
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
 
+interface StatementOptions extends AbortOptions {
+  /** How often a statement runs if it fails with a serialization failure each time. */
+  readonly attempts?: number;
+}
+
 /** The execution of a statement, across all its attempts. */
 interface Run extends Waiter<PostgresRow[]> {
   readonly lane: Lane;
   readonly statement: Statement;
   readonly values: string[];
-  readonly options: AbortOptions;
+  readonly options: StatementOptions;
   attempts: number;
   /** The outcome of creating the objects that the statement found missing. */
   creation: { readonly error?: unknown } | undefined;
@@ -57,6 +63,13 @@ const UNATTENDED_MS = MINUTE_MS;
  * failure. Each failure means that another node has succeeded.
  */
 const MAX_STATEMENT_ATTEMPTS = 20;
+
+/**
+ * The bounds of the random pause before a statement for leases is repeated. Without a pause, the
+ * statement would conflict again with the same transaction, which is still committing.
+ */
+const FIRST_PAUSE_MS = 20;
+const LONGEST_PAUSE_MS = 160;
 
 /**
  * The maximum number of pooled connections that hearsay examines to find a connection to a standby.
@@ -122,7 +135,7 @@ export class PostgresDatabase {
     lane: Lane,
     statement: Statement,
     values: string[],
-    options: AbortOptions,
+    options: StatementOptions,
   ): Promise<PostgresRow[]> {
     return this.decoded(lane, statement, values, options, (rows) => rows);
   }
@@ -135,7 +148,7 @@ export class PostgresDatabase {
     lane: Lane,
     statement: Statement,
     values: string[],
-    options: AbortOptions,
+    options: StatementOptions,
     decode: (rows: PostgresRow[]) => T,
   ): Promise<T> {
     return waitFor(({ resolve, reject }) => {
@@ -208,11 +221,11 @@ export class PostgresDatabase {
   /** Repeats a statement that has certainly not run, or else throws. */
   async #recover(run: Run, error: unknown): Promise<void> {
     const { code } = driverError(error);
+    const { signal, attempts = MAX_STATEMENT_ATTEMPTS } = run.options;
     if (MISSING.has(code) && run.creation === undefined) run.creation = await this.#create();
-    else if (code !== SQLSTATE.serializationFailure || run.attempts >= MAX_STATEMENT_ATTEMPTS) {
+    else if (code !== SQLSTATE.serializationFailure || run.attempts >= attempts) {
       throw await this.#failure(error, run.creation?.error);
-    }
-    const { signal } = run.options;
+    } else if (run.lane === "leases") await pauseAfter(run.attempts);
     if (signal?.aborted === true) throw signal.reason;
     this.#attempt(run);
   }
@@ -285,6 +298,11 @@ export class PostgresDatabase {
       // Ignore the error: the caller's statement has succeeded, and a later statement checks again.
     }
   }
+}
+
+function pauseAfter(attempts: number): Promise<void> {
+  const ms = crypto.randomInt(Math.min(FIRST_PAUSE_MS << (attempts - 1), LONGEST_PAUSE_MS));
+  return new Promise((resolve) => realTime.setTimeout(resolve, ms));
 }
 
 function cancelAfter(run: Run, ms: number): void {

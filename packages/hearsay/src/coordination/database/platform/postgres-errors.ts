@@ -111,6 +111,11 @@ export function isRefused(error: unknown): boolean {
   return REFUSED.test(driverError(error).code ?? "");
 }
 
+/** Whether a constraint or a trigger has raised the error with this SQLSTATE. */
+export function isRowRejection(code: string | undefined): boolean {
+  return /^(?:23|P0)/u.test(code ?? "");
+}
+
 export function statementError(error: unknown, objects: PostgresObjects): ServiceFailure {
   const cause = error instanceof NoConnection ? error.cause : error;
   if (cause instanceof ServiceFailure) return cause;
