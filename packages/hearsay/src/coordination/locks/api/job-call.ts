@@ -1,6 +1,6 @@
 /**
- * One call of a job's function. The call ends when the function returns or throws, when it is
- * overdue after its signal has aborted, or when a node that is shutting down abandons it.
+ * One call of a job's function. The call ends when the function returns or throws. A function that
+ * ignores its signal is abandoned only after `stopWithinMs`, or by a node that is shutting down.
  * @module
  */
 import type { ClaimEnd } from "../../agreement/protocol/index.ts";
@@ -8,6 +8,7 @@ import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { Rings } from "../../rings/api/rings.ts";
 import type { JobFailures } from "./job-failures.ts";
+import { STOP_WITHIN_MS } from "./single-options.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
 
 export class JobCall {
@@ -16,30 +17,57 @@ export class JobCall {
   readonly #rings: Rings;
   readonly #failures: JobFailures;
   #end: (hasThrown: boolean) => void = noop;
+  /** Whether the call ends when it is overdue, although its function is still running. */
+  #isLimited: boolean;
+  #isOverdue = false;
 
   /** @param name the name for messages, such as `job report` */
-  constructor(name: string, stopWithinMs: number, rings: Rings, failures: JobFailures) {
+  constructor(name: string, stopWithinMs: number | undefined, rings: Rings, failures: JobFailures) {
     this.#name = name;
-    this.#stopWithinMs = stopWithinMs;
+    this.#stopWithinMs = stopWithinMs ?? STOP_WITHIN_MS;
+    this.#isLimited = stopWithinMs !== undefined;
     this.#rings = rings;
     this.#failures = failures;
   }
 
-  /** Calls the function. Resolves with true if the function threw. */
-  run(fn: SingleFunction, run: SingleRun): Promise<boolean> {
+  /** Whether the function has ignored its aborted signal for too long, and is still running. */
+  get isOverdue(): boolean {
+    return this.#isOverdue;
+  }
+
+  /**
+   * Calls the function. Resolves with true if the function threw.
+   * @param onOverdue called if the call continues although it is overdue
+   */
+  run(fn: SingleFunction, run: SingleRun, onOverdue: () => void): Promise<boolean> {
     const { signal } = run;
     const { clock } = this.#rings;
     return waitFor<boolean>((wait) => {
+      let cancel: () => void = noop;
       const onAbort = (): void => {
-        const at = later(clock.now(), this.#stopWithinMs);
-        wait.setDeadline({ clock, at, onTimeout: () => this.#onOverdue() });
+        cancel = clock.wake(later(clock.now(), this.#stopWithinMs), () => {
+          this.#isOverdue = true;
+          this.#report();
+          if (this.#isLimited) this.giveUp();
+          else onOverdue();
+        });
       };
       this.#end = wait.resolve;
       // Add the listener before the call, because the function may close the node synchronously.
       signal.addEventListener("abort", onAbort);
       void this.#rings.host.calls.detached(() => this.#call(fn, run));
-      return () => signal.removeEventListener("abort", onAbort);
+      return () => {
+        this.#isOverdue = false;
+        cancel();
+        signal.removeEventListener("abort", onAbort);
+      };
     });
+  }
+
+  /** Ends the call once it is overdue, so that a stuck function cannot block a shutdown. */
+  limit(): void {
+    this.#isLimited = true;
+    if (this.#isOverdue) this.giveUp();
   }
 
   giveUp(): void {
@@ -59,10 +87,15 @@ export class JobCall {
     }
   }
 
-  #onOverdue(): false {
-    this.#rings.host.trouble(overdueError(this.#name, this.#stopWithinMs));
-    return false;
+  #report(): void {
+    const error = this.#isLimited ? overdueError : stuckError;
+    this.#rings.host.trouble(error(this.#name, this.#stopWithinMs));
   }
+}
+
+function stuckError(name: string, ms: number): HearsayError {
+  const message = `${name} has not returned ${ms} ms after its signal was aborted. No other member starts it until the function returns, or this node shuts down or loses its lease. Make the function return when its signal aborts, or set stopWithinMs if two runs may overlap`;
+  return new HearsayError("ERR_TIMEOUT", message);
 }
 
 export function overdueError(name: string, stopWithinMs: number): HearsayError {

@@ -8,6 +8,9 @@
  *                           └──throws──▶ backoff ──▶ the grant passes to a new claim,
  *                                                    with a new token
  *
+ * The node releases its claim only after the function has returned, so that two runs never overlap.
+ * `JobCall` has the exceptions.
+ *
  * @see docs/jobs.md
  * @module
  */
@@ -94,6 +97,8 @@ export class SingleJob {
   readonly #ended: Promise<void>;
   /** Resolves when the group has changed, or the job is stopped. */
   readonly #changed = new Waiters();
+  /** Resolves when the function is overdue, but keeps running. */
+  readonly #overdue = new Waiters();
   #attempt: Attempt | undefined;
   /** The time at which the job was assigned to this node. Retries do not change it. */
   #heldSince: number | undefined;
@@ -128,16 +133,18 @@ export class SingleJob {
   }
 
   /**
-   * Stops the job on this node permanently, so that another member starts it. Resolves when the
-   * job's function has returned or `stopWithinMs` has passed. To stop the job from its own
-   * function, call `stop` without `await`, and then return.
+   * Stops the job on this node permanently. Another member starts the job when its function has
+   * returned. Resolves at that time, or after `stopWithinMs` or, without that option, 10 s. To stop
+   * the job from its own function, call `stop` without `await`, and then return.
    * @param options a `signal` cancels the wait, but the job still stops on this node
    */
   stop(options: AbortOptions = {}): Promise<void> {
     const { calls } = this.#ports.rings.host;
     return calls.run(async () => {
       checkOptions(options);
-      await untilAborted(calls.detached(() => this.endAsWork()).ended, options);
+      calls.detached(() => this.#finish());
+      if (this.#call?.isOverdue === true) return;
+      await untilAborted(Promise.race([this.#ended, this.#overdue.wait()]), options);
     }, options);
   }
 
@@ -187,11 +194,8 @@ export class SingleJob {
 
   /** @internal Stops the job, and returns the work that a closing node waits for. */
   endAsWork(): Work {
-    this.#isFinished = true;
-    this.#attempt?.controller.abort(
-      new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
-    );
-    this.#changed.resolve();
+    this.#finish();
+    this.#call?.limit();
     return {
       name: `job ${JSON.stringify(this.name)}`,
       ended: this.#ended,
@@ -199,9 +203,31 @@ export class SingleJob {
     };
   }
 
+  #finish(): void {
+    this.#isFinished = true;
+    this.#attempt?.controller.abort(
+      new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
+    );
+    this.#changed.resolve();
+  }
+
+  /**
+   * Withdraws the claim of an overdue function once another member has the job, so that the leader
+   * does not move the job back to a node that cannot run it.
+   */
+  #releaseIfReplaced(): void {
+    if (this.#call?.isOverdue !== true || this.#attempt === undefined) return;
+    const { group, rings } = this.#ports;
+    if ((group.holderOf(`job:${this.name}`) ?? rings.self) === rings.self) return;
+    const { handle } = this.#attempt;
+    this.#attempt = this.#heldSince = undefined;
+    handle.release();
+  }
+
   async #run(): Promise<void> {
     const { group } = this.#ports;
     const unwatch = group.watch(() => {
+      this.#releaseIfReplaced();
       this.#idle.set(!this.#isFinished && this.runner === undefined);
       this.#changed.resolve();
     });
@@ -254,7 +280,10 @@ export class SingleJob {
         rings,
         this.#failures,
       );
-      const hasThrown = await this.#call.run(this.#function, { signal, token });
+      const hasThrown = await this.#call.run(this.#function, { signal, token }, () => {
+        this.#releaseIfReplaced();
+        this.#overdue.resolve();
+      });
       if (!hasThrown) this.#failures.endSeries();
       if (clock.now() - startedAt >= RETRY_CAP_MS) retryMs = FIRST_RETRY_MS;
       const at = later(clock.now(), hasThrown ? retryMs : Infinity);

@@ -20,8 +20,8 @@ export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
   readonly ring?: string;
   /**
    * Milliseconds that the job may keep running after its signal aborts. After that time, the node
-   * reports the job and another member starts it.
-   * @default 10000
+   * reports the job and another member starts it, even if the function is still running.
+   * @default no limit: the node reports the job after 10 s, and keeps it until the function returns, the node loses its lease, or the node shuts down
    */
   readonly stopWithinMs?: number;
   /**
@@ -53,11 +53,11 @@ export interface SingleRun {
  */
 export type SingleFunction = (run: SingleRun) => unknown;
 
-export type ResolvedSingleOptions = Resolved<SingleOptions, "stopWithinMs" | "rebalance">;
+export type ResolvedSingleOptions = Resolved<SingleOptions, "rebalance">;
 
 /**
- * How long a job or the holder of a lock may continue after its signal was aborted. This allows a
- * typical query to finish, at the cost of a slower failover.
+ * The time after which a job or the holder of a lock that ignores its aborted signal is reported.
+ * This allows a typical query to finish.
  */
 export const STOP_WITHIN_MS: number = 10 * SECOND_MS;
 
@@ -67,7 +67,7 @@ export const SINGLE_OPTIONS: OptionTable<ResolvedSingleOptions> =
       ring: option.orNull(RING_NAME_OPTION),
       tags: TAGS_OPTION,
       policy: POLICY_OPTION,
-      stopWithinMs: option.integer(0, HOUR_MS, STOP_WITHIN_MS),
+      stopWithinMs: option.integer(0, HOUR_MS, undefined),
       rebalance: option.boolean(false),
     },
     { group: "single" },
