@@ -242,8 +242,9 @@ it("an agent without the application's cluster name exports and imports nothing"
   const database = new VirtualDatabase(cluster);
   const [app] = await cluster.form(["app"], { database, cluster: "shop" });
   await cluster.run(() => app.map("flags", { durable: true }).set("old", 1));
-  const options = { name: "agent", database, seeds: ["app"], maps: { holdAll: true } };
-  const call = mapRoutesOf(cluster, await cluster.run(() => cluster.launch(options)));
+  const [agent] = await cluster.form(["agent"], { database, maps: { holdAll: true } });
+  await cluster.run(() => agent.ready().then(() => agent.join("app")));
+  const call = mapRoutesOf(cluster, agent);
   for (const answer of [
     await call("flags/export"),
     await call("flags/export?allowMissingReplicas=true"),

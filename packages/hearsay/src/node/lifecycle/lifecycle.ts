@@ -33,6 +33,8 @@ import { configsOf } from "../machine/configs.ts";
 import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { makeDriver } from "../../runtime/driver/make-driver.ts";
 import { reportStart } from "../../runtime/driver/reports.ts";
+import type { MemberEvent } from "../../gossip/swim/index.ts";
+import { ClusterNameCheck } from "./cluster-name-check.ts";
 import { reportConflict } from "./conflict-report.ts";
 import { compose, declareOwnSeed, mayBeSeed } from "../running/running-node.ts";
 import type { RunningNode } from "../running/running-node.ts";
@@ -65,6 +67,7 @@ export class Lifecycle implements ShutdownNode {
   readonly #commands = new OpenCommands();
   readonly #joins = new LazySet<Promise<JoinResult>>();
   readonly #released = new AbortController();
+  readonly #clusterNames: ClusterNameCheck | undefined;
   #state: State = "new";
   #running: RunningNode | undefined;
   #driver: MachineDriver | undefined;
@@ -83,6 +86,7 @@ export class Lifecycle implements ShutdownNode {
   constructor(options: Options, ports: Ports) {
     this.#options = options;
     this.#ports = ports;
+    this.#clusterNames = options.database && new ClusterNameCheck(options.cluster);
     this.calls = new Calls(ports.clock);
     this.wire = composeWire(options.wire, ports);
     // This call only validates the constraints between options.
@@ -368,7 +372,7 @@ export class Lifecycle implements ShutdownNode {
   /** Closes the node for the automatic shutdown, without a call from the program. */
   #close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void {
     if (!this.shutdown.hasBegun)
-      this.#stopReason =
+      this.#stopReason ||=
         " by the automatic shutdown. To decide yourself when it closes, see docs/production.md#shutdown";
     this.calls
       .detached(() => this.shutdown.close(timeoutMs, beforeAdapters))
@@ -410,12 +414,29 @@ export class Lifecycle implements ShutdownNode {
     await this.#driver?.stop();
   }
 
+  /**
+   * Closes a starting node that would use other rows than a member, before the node can act. A
+   * ready node only reports such a member, so that one wrong agent cannot stop an application.
+   */
+  #checkClusterName({ member }: MemberEvent): void {
+    const { readiness } = this.subsystems;
+    if (!readiness.isWaiting || this.#running === undefined) return;
+    const error = this.#clusterNames?.refusal(member, this.#running.membership);
+    if (error === undefined) return;
+    readiness.close(error);
+    this.#stopReason = `: ${error.message}`;
+    this.warn(error);
+    // The machine is still handling the input that has caused this event.
+    void Promise.resolve().then(() => this.#close(this.#options.closeTimeoutMs));
+  }
+
   #onEvent(event: NodeEvent): void {
     if (settle(event as Outcome, this.#commands)) return;
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
     if (event.type === "processWanted") {
       return void this.#running?.exits.check((event as ProcessWanted).process);
     }
+    if (event.type === "join") this.#checkClusterName(event as MemberEvent);
     if (this.subsystems.deliver(event)) return;
     if (event.type === "degradedChanged") return;
     if (event.type === "join") this.#running?.seeds.memberJoined?.();

@@ -85,8 +85,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * The name of the cluster, 1 to 64 bytes long. Nodes with different cluster names never join each
    * other. A node without a cluster name joins any cluster, so you can add the name to a running
    * cluster one node at a time. That does not work with a `database`, because its rows are keyed by
-   * the cluster name: members that have a database and different cluster names report `ERR_OPTION`.
-   * The name is not a secret.
+   * the cluster name: a starting node closes with `ERR_OPTION` if a member with a database has
+   * another name. The name is not a secret.
    * @default none
    */
   readonly cluster?: string;

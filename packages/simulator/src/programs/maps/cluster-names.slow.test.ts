@@ -16,7 +16,18 @@ class Scene {
   /** The distinct `trouble` events, each with its node. */
   readonly troubles = new Set<string>();
 
-  readonly launch = (name: string, options: Partial<NodeOptions> = {}): Promise<HearsayNode> =>
+  /** Starts a node, which joins its seeds only when it is ready, and so is not refused. */
+  readonly launch = async (
+    name: string,
+    options: Partial<NodeOptions> = {},
+  ): Promise<HearsayNode> => {
+    const node = await this.start(name, { ...options, seeds: [] });
+    await node.ready();
+    if (options.seeds !== undefined) await node.join(options.seeds);
+    return node;
+  };
+
+  readonly start = (name: string, options: Partial<NodeOptions> = {}): Promise<HearsayNode> =>
     this.cluster.launch({ name, database: this.database, ...options }, (node) => {
       node.on("trouble", ({ error }) => {
         const { code, option, received } = error as HearsayError;
@@ -37,6 +48,32 @@ function simulate(run: (scene: Scene) => Promise<void>): Promise<void> {
   const scene = new Scene();
   return scene.cluster.run(() => run(scene));
 }
+
+test.for([
+  { running: SHOP, starting: {} },
+  { running: {}, starting: SHOP },
+])("a starting node closes if a member has another name: %j", ({ running, starting }) =>
+  simulate(async ({ cluster, start }) => {
+    await cluster.launch({ name: "plain" });
+    const app = await start("app", { ...running, seeds: ["plain"] });
+    const lock = await app.acquireLock("migration");
+    const tool = await start("tool", { ...starting, seeds: ["plain"] });
+    const runs: string[] = [];
+    tool.single("job", () => void runs.push("job"));
+    const message = expect.stringMatching(/closes instead of starting.*"app".*--cluster/u);
+    const calls = [tool.ready(), tool.acquireLock("migration"), flags(tool).ready()];
+    const refusal = { code: "ERR_OPTION", option: "cluster", message };
+    expect(await Promise.allSettled(calls)).toMatchObject([
+      { reason: refusal },
+      { status: "rejected" },
+      { status: "rejected" },
+    ]);
+    await cluster.sleep("3s");
+    await expect(tool.setTags({})).rejects.toMatchObject({ code: "ERR_STATE", message });
+    expect([app.member("tool")?.state, lock.signal.aborted, runs]).toEqual(["left", false, []]);
+    expect(await (await start("next", { ...running, ...JOINS })).ready()).toBe("joined");
+  }),
+);
 
 test("an unnamed node cannot open a map that only named members have, and both sides report it", () =>
   simulate(async ({ cluster, launch, startApp, troubles }) => {
@@ -72,11 +109,12 @@ test("an unnamed node cannot open a map that only named members have, and both s
     expect([...flags(tool)]).toEqual([]);
   }));
 
-test("unnamed nodes that start together are all refused", () =>
+test("unnamed nodes that open a map together are all refused", () =>
   simulate(async ({ launch, startApp }) => {
     await startApp();
-    const open = async (name: string) => flags(await launch(name, JOINS)).ready();
-    const outcomes = await Promise.allSettled(["a", "b", "c"].map(open));
+    const nodes = await Promise.all(["a", "b", "c"].map((name) => launch(name)));
+    await Promise.all(nodes.map((node) => node.join("app")));
+    const outcomes = await Promise.allSettled(nodes.map((node) => flags(node).ready()));
     expect(outcomes).toMatchObject([0, 1, 2].map(() => ({ reason: REFUSAL })));
   }));
 
@@ -97,10 +135,11 @@ test("a refused node still lends its snapshot to the import of a named member", 
     await earlier.map("flags").set("saved", 3);
     await earlier.close();
     await startApp();
+    const named = await launch("next", { ...SHOP, ...disk });
     await expect(flags(await launch("tool", { ...JOINS, ...disk })).ready()).rejects.toThrow(
       "shop",
     );
-    const next = flags(await launch("next", { ...SHOP, ...JOINS, ...disk }));
+    const next = flags(named);
     await cluster.sleep("10s");
     expect(Object.fromEntries(next)).toEqual({ old: 1, saved: 3 });
   }));
@@ -124,9 +163,9 @@ test("open maps keep working, share no rows, and fail their exports", () =>
   simulate(async ({ cluster, launch, troubles }) => {
     const first = await launch("first");
     await flags(first).ready();
+    const second = await launch("second");
     const app = await launch("app", { ...SHOP, seeds: ["first"] });
     await flags(app).ready();
-    const second = await launch("second", { seeds: ["first"] });
     await flags(second).ready();
     await Promise.all([flags(app).set("named", 1), flags(first).set("unnamed", 2)]);
     for (const ms of [100, 30_000]) {

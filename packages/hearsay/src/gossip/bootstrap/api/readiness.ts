@@ -101,6 +101,7 @@ export class Readiness implements Subsystem {
    */
   hasSeveralLists = false;
   #hasList = false;
+  #isClosed = false;
 
   constructor(dependencies: ReadinessDependencies) {
     this.#dependencies = dependencies;
@@ -109,6 +110,11 @@ export class Readiness implements Subsystem {
   /** How the node became ready, or `undefined` if it is not ready yet. */
   get by(): ReadyBy | undefined {
     return this.#by;
+  }
+
+  /** Whether the node is not ready, but can still become ready. */
+  get isWaiting(): boolean {
+    return this.#by === undefined && !this.#isClosed;
   }
 
   /** How long maps wait for the node to become ready. */
@@ -211,6 +217,7 @@ export class Readiness implements Subsystem {
 
   /** Called when another member has sent its whole member list. */
   onList(from: string): void {
+    if (this.#isClosed) return;
     this.#hasList = true;
     if (from === this.#uncertain?.from || (this.#by ?? "alone") !== "alone") return;
     const { clock } = this.#dependencies;
@@ -222,7 +229,9 @@ export class Readiness implements Subsystem {
     this.#uncertain = { from, until, cancel: clock.wake(until, () => this.become("joined")) };
   }
 
+  /** Rejects all waits with `error`. The node does not become ready afterwards. */
   close(error: Error): void {
+    this.#isClosed = true;
     this.#cancel();
     this.#uncertain?.cancel();
     this.tried();
@@ -235,6 +244,7 @@ export class Readiness implements Subsystem {
    * are final.
    */
   become(by: ReadyBy): void {
+    if (this.#isClosed) return;
     // A received member list counts as a join: its members may have left since, but can still hold
     // leases.
     if (by !== "joined" && this.#uncertain !== undefined) return this.become("joined");
