@@ -34,7 +34,12 @@ import type { LeaderState } from "./leader-state.ts";
 /** The reason why discovery's list, or the list of seeds, forbids a bootstrap or a recovery. */
 export type ListObstacle =
   | { readonly type: "noList" | "staleList" }
-  | { readonly type: "unanswered" | "silentSeeds"; readonly addresses: readonly Address[] };
+  | {
+      readonly type: "unanswered" | "silentSeeds";
+      readonly addresses: readonly Address[];
+      /** The names of the lost seeds that cause the obstacle. See `lost-seeds.ts`. */
+      readonly lost?: readonly string[];
+    };
 
 /**
  * The node's role. `roles.ts` has the transitions. The fields of the other roles read as
@@ -427,6 +432,9 @@ export type RingFacts = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
 
 /** The part of `RingStep` that a function needs to evaluate an election. */
 export type CandidateFacts = RingFacts & Pick<RingStep, "self">;
+
+/** The part of `RingStep` that does not depend on the ring. */
+export type NodeFacts = Omit<CandidateFacts, "ring">;
 
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
 

@@ -150,6 +150,8 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly crashed?: CrashedState | undefined;
   /** The history id and term of the announcement that named the witnesses, if there was one. */
   readonly announcedIn?: HistoryTerm | undefined;
+  /** The lost seeds whose side may be the majority. See `lost-seeds.ts`. */
+  readonly lostSeeds?: readonly string[] | undefined;
 }
 
 /** Says that the sender has the ring open, and knows of no leader. See `dormant-peers.ts`. */
@@ -565,9 +567,10 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
       ),
       crashed: optional(record<CrashedState>({ name, rule, position })),
       announcedIn: optional(record<HistoryTerm>({ historyId: count, term: count })),
+      lostSeeds: optional(names),
     },
     undefined,
-    1,
+    2,
   ),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,

@@ -153,6 +153,10 @@ export function haltOf(
 
 function listHalt(obstacle: ListObstacle): Halt {
   const halt = { why: "notAgreed", missing: [] } as const;
+  if (obstacle.type === "silentSeeds" && obstacle.lost !== undefined) {
+    const words = `the seeds ${listed(obstacle.lost)} were declared dead, but may run the ring on the other side of a partition`;
+    return { ...halt, words, cure: REMOVE, missing: obstacle.lost };
+  }
   if (obstacle.type === "silentSeeds") {
     const words = `no answer comes from the configured addresses ${listed(obstacle.addresses)}, where a majority may already run the ring`;
     const cure =

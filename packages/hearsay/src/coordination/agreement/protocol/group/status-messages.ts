@@ -3,17 +3,15 @@
  * leader's announcement.
  * @module
  */
-import type { Instant } from "../../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../../core/multicast/index.ts";
 import { NO_POSITION } from "../replicated-state.ts";
 import { statePositionOf, sendTo } from "../ring-state.ts";
-import type { RingState, RingStep } from "../ring-state.ts";
-import type { ClusterState } from "../cluster-state.ts";
+import type { NodeFacts, RingState, RingStep } from "../ring-state.ts";
 import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "../grants/tick-memory.ts";
-import type { AgreementTiming } from "../timing.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { Notice, RingStatus } from "../wire.ts";
 import { storedCopyOf } from "../recovery/kept-states.ts";
+import { reportedLostSeeds } from "../recovery/seed-check.ts";
 import { knownWitnesses } from "../recovery/witnesses.ts";
 
 /**
@@ -50,6 +48,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     floor: reportedFloor(step),
     copy: ring.successors && ring.replicated && storedCopyOf(ring.replicated, ring.successors),
     crashed: attempt > 0 ? cluster.crashedStates.get(ring.name) : undefined,
+    lostSeeds: attempt > 0 ? reportedLostSeeds(step) : undefined,
   });
 }
 
@@ -66,13 +65,8 @@ export function askStatus(step: RingStep, names: Iterable<string>): void {
 }
 
 /** Returns the status with which a node answers if it does not have the ring open. */
-export function closedStatus(
-  ring: string,
-  attempt: number,
-  cluster: ClusterState,
-  timing: AgreementTiming,
-  now: Instant,
-): RingStatus {
+export function closedStatus(ring: string, attempt: number, facts: NodeFacts): RingStatus {
+  const { cluster, timing, now } = facts;
   return {
     type: "status",
     ring,
@@ -93,6 +87,7 @@ export function closedStatus(
     ticks: [],
     memoryMs: 0,
     floor: 0,
+    lostSeeds: attempt > 0 ? reportedLostSeeds(facts) : undefined,
   };
 }
 

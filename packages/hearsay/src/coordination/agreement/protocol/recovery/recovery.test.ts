@@ -247,7 +247,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
     now: NOW,
   };
   const status = {
-    ...closedStatus(ring.name, 1, facts.cluster, facts.timing, NOW),
+    ...closedStatus(ring.name, 1, facts),
     rule: String(ring.rule),
     position: statePositionOf(ring),
     settings: ring.reported,

@@ -30,7 +30,7 @@ import { isOnlyRestored } from "./kept-states.ts";
 import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { isOnlyDormant } from "./dormant-peers.ts";
-import { isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
+import { isTooEarly, lostSeedObstacle, missingCallers, seedObstacle } from "./seed-check.ts";
 import { namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
@@ -226,7 +226,9 @@ function bootstrap(
     const loss = lost ?? dismissedDisks(facts);
     const unanswered = bootstrapObstacle(facts, election);
     const isBlocked = unanswered !== undefined && !isOnlyDormant(facts, election, unanswered);
-    const obstacle = isBlocked ? unanswered : seedObstacle(facts, election.answers.size);
+    const obstacle = isBlocked
+      ? unanswered
+      : (seedObstacle(facts, election.answers.size) ?? lostSeedObstacle(facts, election));
     return proceed("new ring", { type, loss }, obstacle);
   }
   // All voters of the ring are gone, but they may have admitted other members first.

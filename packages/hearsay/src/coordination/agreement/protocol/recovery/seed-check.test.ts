@@ -5,7 +5,13 @@ import type { QuorumRule } from "../quorums.ts";
 import { placeholderOf } from "../replicated-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { callsSeeds, isTooEarly, missingCallers, seedObstacle } from "./seed-check.ts";
+import {
+  callsSeeds,
+  isTooEarly,
+  lostSeedObstacle,
+  missingCallers,
+  seedObstacle,
+} from "./seed-check.ts";
 
 /** The members a, b, c, ... have the addresses 1, 2, 3, ... */
 function withSeeds(step: LedRing, ...addresses: string[]): LedRing {
@@ -162,3 +168,64 @@ test.for([
     expect(haltOf(ring, step.cluster, "a", step.now).words).toContain(words);
   },
 );
+
+/** `a` and `c` are the seeds of four members. After a minute, `a` loses `c` and these members. */
+function afterLoss(others: string, arrange?: (step: LedRing) => unknown): LedRing {
+  const step = withSeeds(new LedRing("majority", "abcd").withoutState(), "1", "3");
+  arrange?.(step.at(57_000));
+  step.at(60_000);
+  for (const name of `${others}c`) step.down(name);
+  step.cluster.noteLoss("c", "a", step.now);
+  return step.at(600_000);
+}
+
+function lostSeedsOf(step: LedRing, names: string): readonly string[] | undefined {
+  const election = step.election(Object.fromEntries(Array.from(names, (name) => [name, {}])));
+  const obstacle = lostSeedObstacle(step, election);
+  return obstacle?.type === "silentSeeds" ? obstacle.lost : undefined;
+}
+
+test.for<RingCase>([
+  ["a member returns", (step) => step.register("b")],
+  [
+    "the seed refuses connections",
+    ({ cluster }) => cluster.seeds.onDialEnded("3" as Address, false),
+  ],
+  ["the seed has exited", (step) => step.exit("c")],
+  ["the seed was removed", (step) => step.cluster.dismiss("c", step.now)],
+  ["it is no longer a seed", (step) => withSeeds(step, "1")],
+])("a minority waits for a lost seed until %s", ([, arrange]) => {
+  const step = afterLoss("bd");
+  expect(lostSeedsOf(step, "a")).toEqual(["c"]);
+  arrange(step);
+  expect(lostSeedsOf(step, step.cluster.live.has("b") ? "ab" : "a")).toBeUndefined();
+});
+
+test("a member that joined shortly before the loss of a seed is not in its electorate", () => {
+  const step = afterLoss("bd", ({ cluster, now }) => {
+    for (const [i, name] of ["e", "f"].entries())
+      cluster.handle({ type: "peerUp", peer: 5 + i } as NodeSignal, name, now);
+  });
+  expect(lostSeedsOf(step, "aef")).toEqual(["c"]);
+});
+
+test("a member that has left after the loss of a seed still counts for its side", () => {
+  const step = afterLoss("d");
+  step.down("b", "left");
+  expect(lostSeedsOf(step, "a")).toBeUndefined();
+});
+
+test.for([false, true])(
+  "a majority without a running seed waits, unless it drops unlisted members: %s",
+  (drops) => {
+    const step = withSeeds(afterLoss(""), "3");
+    step.ring.dropsUnlisted = drops;
+    expect(lostSeedsOf(step, "abd")).toEqual(drops ? undefined : ["c"]);
+  },
+);
+
+test("a candidate waits for the lost seeds that an answer names", () => {
+  const step = withSeeds(new LedRing().withoutState(), "2", "9");
+  const obstacle = lostSeedObstacle(step, step.election({ a: {}, b: { lostSeeds: ["z"] } }));
+  expect(haltOf({ ...step.ring, obstacle }, step.cluster, "a", step.now).missing).toEqual(["z"]);
+});

@@ -8,7 +8,13 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { hasQuorums } from "../quorums.ts";
 import { isPlaceholder } from "../replicated-state.ts";
 import type { ViewMember } from "../replicated-state.ts";
-import type { CandidateFacts, Election, ListObstacle, RingFacts } from "../ring-state.ts";
+import type {
+  CandidateFacts,
+  Election,
+  ListObstacle,
+  NodeFacts,
+  RingFacts,
+} from "../ring-state.ts";
 
 /**
  * The number of voters that call the seeds in addition to the leader. The number is fixed, so the
@@ -81,6 +87,36 @@ export function seedObstacle(
   if (typeof ring.rule === "number") return undefined;
   const addresses = cluster.silentSeeds;
   return addresses.length >= members ? { type: "silentSeeds", addresses } : undefined;
+}
+
+/**
+ * Blocks a bootstrap if the side of a lost seed may bootstrap the ring too, according to this node
+ * or to a member that has answered.
+ */
+export function lostSeedObstacle(
+  { ring, cluster }: CandidateFacts,
+  { answers }: Election,
+): ListObstacle | undefined {
+  if (typeof ring.rule === "number") return undefined;
+  const isPresent = (name: string): boolean =>
+    answers.has(name) || (cluster.live.has(name) && !cluster.participates(name));
+  // A side that has all running seeds loses no seed, so it stops counting this side after a minute.
+  // `"listed-majority"` accepts that risk, so that jobs outlive the host of the only seed.
+  const needsSeed = !ring.dropsUnlisted && !cluster.hasLiveSeed;
+  const own = needsSeed ? cluster.lostSeeds : cluster.outvotingSeeds(isPresent);
+  const reported = [...answers.values()].flatMap(({ lostSeeds = [] }) => lostSeeds);
+  const lost = [...new Set([...own, ...reported])].filter(
+    (name) => !answers.has(name) && !cluster.isDismissed(name),
+  );
+  return lost.length > 0
+    ? { type: "silentSeeds", addresses: cluster.silentSeeds, lost }
+    : undefined;
+}
+
+/** Returns the `lostSeeds` for a status, from which a candidate that joined later learns of them. */
+export function reportedLostSeeds({ cluster, self }: NodeFacts): string[] | undefined {
+  const lost = cluster.outvotingSeeds((name) => name === self || cluster.live.has(name));
+  return lost.length > 0 ? lost : undefined;
 }
 
 function hasEstablishedAnswer({ answers }: Election): boolean {
