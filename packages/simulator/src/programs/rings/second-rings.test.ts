@@ -56,3 +56,47 @@ test.for([
     expect(holders).toEqual(["a"]);
   },
 );
+
+/** The three voters count to 5 in a map with snapshots. `d` has not opened the map. */
+async function besideVoters(cluster: VirtualCluster, options: object): Promise<string[]> {
+  const voters = ["a", "b", "c"];
+  await cluster.form([...voters, "d"], { ...options, maps: { snapshots: "data" } }, (node) => {
+    if (node.name !== "d") invoices(node);
+  });
+  await cluster.sleep("12s");
+  await invoices(cluster.node("a")).add("next", 5);
+  await Promise.all(voters.map((name) => cluster.node(name).close()));
+  await cluster.sleep("1s");
+  return voters;
+}
+
+const invoices = (node: HearsayNode) => node.map<number>("invoices", { policy: "majority" });
+
+test.for([{ seeds: ["a", "b", "c"] }, { discovery: "auto" }])(
+  "a member that opens a map while its voters restart waits for their disks: %j",
+  async (options) => {
+    const cluster = newCluster();
+    await cluster.run(async () => {
+      const voters = await besideVoters(cluster, options);
+      const late = invoices(cluster.node("d")).add("next", 1);
+      await cluster.sleep("2s");
+      await Promise.all(voters.map((name) => cluster.restart(name)));
+      expect(await late).toBe(6);
+    });
+  },
+);
+
+test("a map whose last replica is gone for good names it, and starts after forceLeave", async () => {
+  const cluster = newCluster();
+  await cluster.run(async () => {
+    await besideVoters(cluster, { discovery: "auto" });
+    const node = cluster.node("d");
+    const error: unknown = await invoices(node)
+      .add("next", 1)
+      .catch((reason: unknown) => reason);
+    const keeper = /is on the disk of (\w)/u.exec(String(error))?.[1];
+    expect(keeper).toBeDefined();
+    await node.forceLeave(keeper!);
+    expect(await invoices(node).add("next", 1)).toBe(1);
+  });
+});

@@ -184,7 +184,7 @@ test("no map is bootstrapped while the vote files are being read", () => {
 test("the replicated state of a crashed process makes candidates wait, until it is discarded", () => {
   const node = storing("abc");
   expect([node.ask(), node.ask(POSITION)]).toMatchObject([
-    [{ attempt: 0, crashed: { name: "a", position: POSITION } }],
+    [{ attempt: 0, offline: { name: "a", position: POSITION } }],
     [{ isStarting: true }],
   ]);
   node.command({ type: "discard", ring: RING });
@@ -199,12 +199,12 @@ test("a node passes on the most advanced crashed state, until the ring has a lea
       new LedRing().status("b", {
         ring: RING,
         attempt: 0,
-        crashed: { name: "b", rule: "majority", position: { ...POSITION, version } },
+        offline: { name: "b", rule: "majority", position: { ...POSITION, version } },
       }),
     );
-  expect(node.ask()).toMatchObject([{ crashed: { position: { version: 3 } } }]);
+  expect(node.ask()).toMatchObject([{ offline: { position: { version: 3 } } }]);
   node.announce();
-  expect(node.ask()).toMatchObject([{ crashed: undefined }]);
+  expect(node.ask()).toMatchObject([{ offline: undefined }]);
 });
 
 test("a file that is read after its ring was opened is outdated", () => {

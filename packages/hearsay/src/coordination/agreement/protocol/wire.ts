@@ -144,10 +144,10 @@ export interface RingStatus extends OfTerm<"status"> {
    */
   readonly copy?: StoredCopy | undefined;
   /**
-   * The state of a crashed process. If `attempt` is 0 and the ring is not open, this is the
-   * sender's own replicated state.
+   * A state for which candidates must wait. If `attempt` is 0, this is the sender's own replicated
+   * state.
    */
-  readonly crashed?: CrashedState | undefined;
+  readonly offline?: OfflineState | undefined;
   /** The history id and term of the announcement that named the witnesses, if there was one. */
   readonly announcedIn?: HistoryTerm | undefined;
   /** The lost seeds whose side may be the majority. See `lost-seeds.ts`. */
@@ -165,10 +165,10 @@ export interface DormantRing extends OfTerm<"dormant"> {
 export type HistoryTerm = Pick<StatePosition, "historyId" | "term">;
 
 /**
- * The replicated state of a crashed process, on the disk of a member that has not opened the ring
- * again.
+ * A replicated state on the disk of a member that does not have the ring open, because its process
+ * has crashed or because it was the ring's last member.
  */
-export interface CrashedState {
+export interface OfflineState {
   readonly name: string;
   readonly rule: string;
   readonly position: StatePosition;
@@ -565,7 +565,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
           records: optional(list(entry, MAX_RECORDS)),
         }),
       ),
-      crashed: optional(record<CrashedState>({ name, rule, position })),
+      offline: optional(record<OfflineState>({ name, rule, position })),
       announcedIn: optional(record<HistoryTerm>({ historyId: count, term: count })),
       lostSeeds: optional(names),
     },

@@ -103,7 +103,11 @@ export function haltOf(
     return { why: whyOf(rule), words, cure: [...hints, REMOVE].join(". "), missing };
   }
   if (awaited !== undefined && awaited.length > 0) {
-    const words = `the ring may still be active on ${listed(awaited)}, which this node does not see`;
+    const keeper = cluster.offlineStates.get(ring.name)?.name;
+    const words =
+      keeper !== undefined && awaited.includes(keeper)
+        ? `the ring's latest state is on the disk of ${keeper}, so this node waits for ${listed(awaited)}`
+        : `the ring may still be active on ${listed(awaited)}, which this node does not see`;
     return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
   }
   const seen = replicated?.members.filter(isHere).length ?? 0;

@@ -122,7 +122,7 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
   adoptMemory(step, memoryMs);
   stopAwaiting(ring);
   forgetRosters(ring);
-  step.cluster.crashedStates.delete(ring.name);
+  step.cluster.offlineStates.delete(ring.name);
   forgetAttempts(ring);
   step.relink(leader);
   step.notify({ type: "ringChanged" });

@@ -51,7 +51,7 @@ import type { Grant, ReplicatedState, ReplicatedRecord, ViewMember } from "../re
 import { nextView, viewChange, forgetWeightChanges } from "./next-view.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
-import { announceTo, askStatus } from "./status-messages.ts";
+import { announceKeptState, announceTo, askStatus } from "./status-messages.ts";
 import { votersOf } from "../consensus/vote-count.ts";
 import { clearDue, markDue, reviewBy, setReviewTimer } from "../consensus/leader-schedule.ts";
 
@@ -428,6 +428,7 @@ function announceRingEnd(step: RingStep, lead: LeaderState): void {
   const others = new Set([...cluster.participants, ...lead.followers.keys()]);
   others.delete(step.self);
   announceTo(step, others, true);
+  announceKeptState(step, others);
   cluster.forgetHint(ring.name);
   leaveRing(step);
   forgetExistingRing(step);

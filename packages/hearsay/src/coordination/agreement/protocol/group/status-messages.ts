@@ -5,12 +5,12 @@
  */
 import { MAX_DIRECT } from "../../../../core/multicast/index.ts";
 import { NO_POSITION } from "../replicated-state.ts";
-import { statePositionOf, sendTo } from "../ring-state.ts";
+import { statePositionOf, sendTo, sendToEach } from "../ring-state.ts";
 import type { NodeFacts, RingState, RingStep } from "../ring-state.ts";
 import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "../grants/tick-memory.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { Notice, RingStatus } from "../wire.ts";
-import { storedCopyOf } from "../recovery/kept-states.ts";
+import { keepsState, storedCopyOf } from "../recovery/kept-states.ts";
 import { reportedLostSeeds } from "../recovery/seed-check.ts";
 import { knownWitnesses } from "../recovery/witnesses.ts";
 
@@ -47,7 +47,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     memoryMs: reportedMemoryMs(step),
     floor: reportedFloor(step),
     copy: ring.successors && ring.replicated && storedCopyOf(ring.replicated, ring.successors),
-    crashed: attempt > 0 ? cluster.crashedStates.get(ring.name) : undefined,
+    offline: attempt > 0 ? cluster.offlineStates.get(ring.name) : undefined,
     lostSeeds: attempt > 0 ? reportedLostSeeds(step) : undefined,
   });
 }
@@ -87,6 +87,7 @@ export function closedStatus(ring: string, attempt: number, facts: NodeFacts): R
     ticks: [],
     memoryMs: 0,
     floor: 0,
+    offline: attempt > 0 ? cluster.offlineStates.get(ring) : undefined,
     lostSeeds: attempt > 0 ? reportedLostSeeds(facts) : undefined,
   };
 }
@@ -105,6 +106,17 @@ export function announceTo(step: RingStep, names: Iterable<string>, hasEnded = f
     const isHeir = ticks.length === 0 || heirs?.has(name) === true || followers?.has(name) === true;
     sendTo(step, name, isHeir ? { ...head, memoryMs, ticks } : { ...head, memoryMs: 0, ticks: [] });
   }
+}
+
+/**
+ * Tells the members that this node's disk has the last state of an ended ring, so that they wait for
+ * the disk instead of bootstrapping an empty ring.
+ */
+export function announceKeptState(step: RingStep, names: Iterable<string>): void {
+  const { ring, self } = step;
+  if (!keepsState(ring) || ring.replicated?.records.size === 0) return;
+  const offline = { name: self, rule: String(ring.rule), position: statePositionOf(ring) };
+  sendToEach(step, [...names], { ...closedStatus(ring.name, 0, step), offline });
 }
 
 /**

@@ -10,7 +10,7 @@
  */
 import { isAhead } from "../replicated-state.ts";
 import type { StatePosition } from "../replicated-state.ts";
-import type { CrashedState, StoredCopy } from "../wire.ts";
+import type { OfflineState, StoredCopy } from "../wire.ts";
 
 interface CurrentCopy {
   /**
@@ -24,12 +24,12 @@ interface CurrentCopy {
 
 /**
  * @param own the position of the candidate's replicated state
- * @param crashed states that only their own voters can continue
+ * @param offline states whose members must answer before the ring continues
  */
 export function currentCopy(
   own: StatePosition,
   copies: readonly StoredCopy[],
-  crashed: readonly CrashedState[] = [],
+  offline: readonly OfflineState[] = [],
 ): CurrentCopy {
   let predecessor: StoredCopy | undefined;
   for (const copy of copies) {
@@ -43,6 +43,6 @@ export function currentCopy(
   const knowsMore = (copy: StoredCopy): boolean =>
     copy === predecessor || (copy.position.historyId === historyId && copy.successors.term > term);
   const names = copies.filter(knowsMore).flatMap(({ successors }) => successors.names);
-  for (const { name, position } of crashed) if (isAhead(position, current)) names.push(name);
+  for (const { name, position } of offline) if (isAhead(position, current)) names.push(name);
   return { predecessor, successors: [...new Set(names)] };
 }

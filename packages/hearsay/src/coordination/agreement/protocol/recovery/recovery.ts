@@ -98,7 +98,7 @@ export function decideRecovery(
   if (replicated !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
   if (!election.isWide) return { row: "not all asked" };
   const answers = [...election.answers.values()];
-  const states = answers.flatMap(({ crashed }) => (crashed?.rule === String(rule) ? crashed : []));
+  const states = answers.flatMap(({ offline }) => (offline?.rule === String(rule) ? offline : []));
   const copies = answers.flatMap(({ copy }) => copy ?? []);
   const { predecessor, successors } = currentCopy(statePositionOf(ring), copies, states);
   const awaited = successors.filter((name) => mayShowState(facts, election, name));

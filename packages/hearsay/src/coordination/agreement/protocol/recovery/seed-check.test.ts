@@ -36,6 +36,13 @@ test.for<RingCase>([
       (replicated.members = replicated.members.with(0, placeholderOf(replicated.members[0]!))),
   ],
   [
+    "it waits for another member's disk",
+    (step) => {
+      const { position } = step.replicated;
+      step.withoutState().cluster.noteOfflineState("r", { name: "b", rule: "majority", position });
+    },
+  ],
+  [
     "silent seeds block the ring",
     ({ ring }) => (ring.obstacle = { type: "silentSeeds", addresses: [] }),
   ],

@@ -26,11 +26,12 @@ const CALLERS = 3;
  * Whether this node calls the seeds for a ring. The leader calls because it is known to be running,
  * and the oldest voters call because a ring can lack a leader. Voters that are seeds come last,
  * since they are the nodes that must be found. A node whose bootstrap is blocked by silent seeds
- * also calls, so that it notices when they answer.
+ * or by another member's disk also calls, so that it notices when they return.
  */
 export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   if (ring.hasLeft || !hasQuorums(ring.rule)) return false;
   if (ring.role.lead !== undefined || ring.obstacle?.type === "silentSeeds") return true;
+  if (ring.replicated === undefined && cluster.offlineStates.has(ring.name)) return true;
   const others: ViewMember[] = [];
   const seeds: ViewMember[] = [];
   for (const member of ring.replicated?.members ?? []) {
