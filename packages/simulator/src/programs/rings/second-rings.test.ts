@@ -100,3 +100,25 @@ test("a map whose last replica is gone for good names it, and starts after force
     expect(await invoices(node).add("next", 1)).toBe(1);
   });
 });
+
+test("after a crash of all nodes with external work, no job starts within their leases", async () => {
+  const cluster = newCluster();
+  const names = ["a", "b", "c"];
+  const discovery = { name: "local", listsAll: true, isRegistry: true, find: () => names };
+  const starts: number[] = [];
+  await cluster.run(async () => {
+    await cluster.form(names, { discovery, externalWork: true }, (node) => {
+      const job = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
+        starts.push(cluster.now());
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      };
+      node.single("mail", job, { policy: "majority" });
+    });
+    await cluster.until(() => starts.length === 1);
+    const crashedAt = cluster.now();
+    await Promise.all(names.map((name) => cluster.kill(name)));
+    await Promise.all(names.map((name) => cluster.restart(name)));
+    await cluster.until(() => starts.length === 2, { within: "6s" });
+    expect(starts[1]! - crashedAt).toBeGreaterThanOrEqual(5000);
+  });
+});

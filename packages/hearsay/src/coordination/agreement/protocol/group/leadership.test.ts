@@ -207,3 +207,21 @@ test.for([
     expect(step.ring.replicated?.lastToken).toBe(expectedMs * DRAWS_PER_MS);
   },
 );
+
+test.for([
+  { ring: "new", hasExternalWork: true, startedAt: 0, grantsAt: 5000 },
+  { ring: "new", hasExternalWork: true, startedAt: -5000, grantsAt: 100 },
+  { ring: "new", hasExternalWork: false, startedAt: 0, grantsAt: 100 },
+  { ring: "running", hasExternalWork: true, startedAt: 0, grantsAt: 5000 },
+  { ring: "running", hasExternalWork: true, startedAt: 50, grantsAt: 100 },
+])(
+  "with external work, a ring that is newer than its leader waits for the leader's first lease period: %j",
+  ({ ring, hasExternalWork, startedAt, grantsAt }) => {
+    const step = ring === "new" ? new LedRing().withoutState() : new LedRing();
+    step.cluster.startedAt = startedAt as Instant;
+    const process = { id: "b", hasDisk: false, hasExternalWork };
+    const b = { settings: { ...step.ring.reported, process } };
+    const result = { type: ring === "new" ? "bootstrapped" : "elected", loss: undefined } as const;
+    expect(win(step, result, { b }).grantsAt).toBe(grantsAt);
+  },
+);

@@ -10,7 +10,7 @@ import { inheritedTokenBound, lostTokenBound, renewTokens } from "../grants/toke
 import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
-import { drawId, drawTimed, statePositionOf, sendToEach } from "../ring-state.ts";
+import { drawId, DRAWS_PER_MS, drawTimed, statePositionOf, sendToEach } from "../ring-state.ts";
 import type { Election, RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState, Owning, PublicationState } from "../leader-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
@@ -75,10 +75,12 @@ export function winElection(step: RingStep, election: Election, result: Election
   const supporters = [...supportersOf(step, election)];
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
   const inherited = { leasesEndAt: later(now, leasesMs) };
+  const earliest = Math.max(now, orphanedWorkEndsAt(step, supporters)) as Instant;
   if (result.type === "elected") {
     // A supporter that has abandoned another ring may still be stopping that ring's jobs and locks.
     const stateless = supporters.filter(([, { position }]) => position.historyId === 0);
-    const grantsAt = later(now, Math.max(0, ...stateless.map(([, status]) => status.leasesMs)));
+    const stoppedAt = later(now, Math.max(0, ...stateless.map(([, status]) => status.leasesMs)));
+    const grantsAt = Math.max(earliest, stoppedAt) as Instant;
     return startLeadership(step, { ...inherited, grantsAt });
   }
   const before = ring.replicated?.members ?? [];
@@ -139,7 +141,8 @@ export function winElection(step: RingStep, election: Election, result: Election
     lastToken = Math.max(ownBound, inheritedTokenBound(step));
     if (loss !== undefined) lastToken = renewTokens(step, ring.replicated, lastToken);
   }
-  const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
+  const grantsAt =
+    loss === undefined || hasNoExternalWork(step) ? earliest : later(now, timing.graceMs);
   startLeadership(step, {
     leasesEndAt,
     grantsAt,
@@ -149,6 +152,22 @@ export function winElection(step: RingStep, election: Election, result: Election
     mayLackRows,
     predecessor,
   });
+}
+
+/**
+ * Returns the time until which external work of crashed processes may still run, if the ring is
+ * newer than this node. After a crash of all members, no node knows of their leases, but those
+ * leases began before this node started.
+ */
+function orphanedWorkEndsAt(
+  { ring, cluster, timing }: RingStep,
+  supporters: readonly (readonly [string, RingStatus])[],
+): number {
+  const { historyId } = statePositionOf(ring);
+  const isNew = historyId === 0 || historyId / DRAWS_PER_MS - ring.wallOrigin >= cluster.startedAt;
+  const hasExternalWork = supporters.some(([, { settings }]) => settings.process?.hasExternalWork);
+  const waits = isNew && hasQuorums(ring.rule) && (cluster.hasExternalWork || hasExternalWork);
+  return waits ? cluster.startedAt + timing.leaseMs : -Infinity;
 }
 
 /**
