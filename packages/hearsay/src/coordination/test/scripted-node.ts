@@ -136,6 +136,7 @@ export class ScriptedRingNode {
       },
       agreement: {
         cluster: this.cluster,
+        keptTicks: { isEmpty: true },
         ring: (name: string) => this.#states.get(name),
         mayAct: () => this.mayAct,
         haltOf: () => ({ why: "minority", words: "no quorum", cure: "Wait", missing: [] }),

@@ -1,6 +1,7 @@
 /** Situations in which a second ring could start beside the first, or in place of it. */
 import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { VirtualDeployment } from "../../deployments/virtual-deployment.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const newCluster = () => new VirtualCluster({ seed: 1, network: { latencyMs: [0.3, 3] } });
@@ -120,5 +121,18 @@ test("after a crash of all nodes with external work, no job starts within their 
     await Promise.all(names.map((name) => cluster.restart(name)));
     await cluster.until(() => starts.length === 2, { within: "6s" });
     expect(starts[1]! - crashedAt).toBeGreaterThanOrEqual(5000);
+  });
+});
+
+test("a tick does not repeat after deployments if its ring is opened on first use", async () => {
+  const cluster = newCluster();
+  const app = new VirtualDeployment(cluster, (node) => node.ready());
+  const deliver = (id: string) => app.nodes[0]!.ring("webhooks").once(id, { ttlMs: 3_600_000 });
+  await cluster.run(async () => {
+    await app.scale(3);
+    expect(await deliver("first")).toBe(true);
+    await app.roll();
+    await app.roll();
+    expect([await deliver("first"), await deliver("second")]).toEqual([false, true]);
   });
 });

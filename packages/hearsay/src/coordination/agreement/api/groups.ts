@@ -224,8 +224,9 @@ export class Groups implements Subsystem {
     this.#isClosed = true;
     this.isLeaving = true;
     for (const { group } of this.#entries.values()) group.close();
-    if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
-    return this.#left.wait();
+    this.command({ type: "leave" });
+    if (this.#inView.length > 0) return this.#left.wait();
+    return this.#hasLeftAny || this.#keepsTicks ? Promise.resolve() : undefined;
   }
 
   /**
@@ -241,6 +242,7 @@ export class Groups implements Subsystem {
    * only rings with ticks or with an arbiter's record count.
    */
   isNeeded(isAlone: boolean): boolean {
+    if (this.#keepsTicks && !isAlone && !this.#isClosed) return true;
     return this.#inView.some(({ name }) => {
       const {
         replicated,
@@ -320,6 +322,10 @@ export class Groups implements Subsystem {
     }
     for (const resolve of this.#dismissals.values()) resolve(false);
     this.#left.resolve();
+  }
+
+  get #keepsTicks(): boolean {
+    return this.host.running?.agreement.keptTicks.isEmpty === false;
   }
 
   get #inView(): Group[] {

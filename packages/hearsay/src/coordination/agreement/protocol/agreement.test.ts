@@ -12,6 +12,7 @@ import { AgreementProtocol } from "./agreement.ts";
 import { MAP_RING_PREFIX, NO_POSITION, setRecord } from "./replicated-state.ts";
 import { voterFileOf } from "./consensus/vote-file.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
+import { takenTick } from "./grants/tick-memory.ts";
 import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
 import type { AgreementMessage, RingAnnouncement } from "./wire.ts";
 
@@ -502,4 +503,40 @@ test("a ring that silent seeds block calls them, and starts as soon as one refus
 
 test.for([24_999, 25_000])("a node counts as starting until its wait has ended: %i ms", (ms) => {
   expect(withSeeds("2").at(ms).ask()).toMatchObject([{ isStarting: ms < 25_000 }]);
+});
+
+const TRANSFER = {
+  type: "ticks",
+  ring: RING,
+  ticks: [takenTick("tick:x", 1000)],
+  forMs: 3000,
+} as const;
+
+test.for<[string, (node: Harness) => unknown]>([
+  ["they expire", (node) => node.at(23_000)],
+  ["the ring has a leader", (node) => node.announce()],
+])("a node outside a ring sends its kept ticks with a vote until %s", ([, arrange]) => {
+  const node = new Harness();
+  node.receive(TRANSFER, C);
+  expect(node.ask(), "a pre-vote").toMatchObject([{ ticks: [] }]);
+  expect(node.ask(NO_POSITION, 1)).toMatchObject([{ ticks: TRANSFER.ticks }]);
+  arrange(node);
+  expect(node.ask(NO_POSITION, 1)).toMatchObject([{ ticks: [] }]);
+});
+
+test("a node passes on its kept ticks when it leaves, once, and not to their sender", () => {
+  const node = new Harness();
+  expect(node.receive(TRANSFER, C)).toEqual([]);
+  expect(node.at(21_000).command({ type: "leave" })).toEqual([{ ...TRANSFER, forMs: 2000 }]);
+  expect(node.receive(TRANSFER, C)).toEqual([]);
+  expect(node.receive({ ...TRANSFER, ring: "from b" })).toEqual([]);
+  expect(node.receive({ ...TRANSFER, ring: "from c" }, C)).toHaveLength(1);
+});
+
+test("a ring inherits the kept ticks of its own node", () => {
+  const node = new Harness();
+  node.receive(TRANSFER);
+  node.open({ hasDisk: false });
+  expect(node.protocol.ring(RING)?.ticks).toMatchObject(TRANSFER.ticks);
+  expect(node.protocol.keptTicks.isEmpty).toBe(true);
 });

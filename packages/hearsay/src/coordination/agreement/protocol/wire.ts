@@ -7,6 +7,7 @@
  *                   publish, heartbeat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
  *     any member    notice of a leader ──▶ ◀── noticed
  *                   dormant ──▶
+ *                   ticks ──▶
  *     operator      dismiss ──▶ ◀── dismissed
  *
  * @see docs/protocols/agreement.md
@@ -130,7 +131,7 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly isStarting: boolean;
   /**
    * The inherited ticks, which are sent only with a vote or in a ring with an arbiter: see
-   * `RingState.ticks`.
+   * `RingState.ticks`. If the ring is not open, these are the sender's kept ticks.
    */
   readonly ticks: readonly Grant[];
   /** The period for which the sender knows all ticks, or 0 if it knows of no earlier ring. */
@@ -388,7 +389,20 @@ export interface NoticeAck {
   readonly sum: number;
 }
 
-export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeMulticast | NoticeAck;
+/** The ticks of an ended ring, from a node that leaves the cluster. See `kept-ticks.ts`. */
+export interface TickTransfer extends OfRing<"ticks"> {
+  readonly ticks: readonly Grant[];
+  /** The time until the last of the ticks expires. */
+  readonly forMs: number;
+}
+
+export type AgreementMessage =
+  | RingMessage
+  | TickTransfer
+  | Dismiss
+  | Dismissed
+  | NoticeMulticast
+  | NoticeAck;
 
 /** The state that a voter stores on its disk. */
 export interface VoterState extends OfTerm<"voterState"> {
@@ -637,6 +651,11 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     ...head,
     roster: names,
     wantsReply: bool(),
+  }),
+  channelMessage<TickTransfer>(channel, 57, "ticks", {
+    ring,
+    ticks: list(grant, MAX_GRANTS),
+    forMs: count,
   }),
 ];
 

@@ -171,8 +171,8 @@ export function mayPredateEnd({ ring, timing }: RingStep, election: Election): b
 export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): void {
   const { ring, now } = step;
   for (const { rule, ticks, memoryMs, floor, position } of answers) {
+    if (rule === "" || rule === String(ring.rule)) keepTicks(step, ticks);
     if (rule !== String(ring.rule)) continue;
-    keepTicks(step, ticks);
     // Ignore the short tick memory of a member without a replicated state, because this node's
     // state contains the ticks that the member has missed.
     const isOutsider = position.historyId === 0 && ring.replicated !== undefined;
