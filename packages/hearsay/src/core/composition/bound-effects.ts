@@ -174,7 +174,7 @@ export class BoundEffects implements DirectoryEffects {
     this.#parts.fallback.handleSignal(signal);
     this.#parts.outbox.handleSignal(signal);
     const { type } = signal as InternalSignal;
-    const isInternal = type === "dialEnded";
+    const isInternal = type === "dialEnded" || type === "addressLeft";
     for (let other = 0; other < this.#parts.tenants.length; other++) {
       if (other === this.#tenant || (isInternal && this.#parts.call.isOwn(other))) continue;
       this.#parts.call.deliver(other, { type: "signal", signal });

@@ -403,6 +403,8 @@ export interface RouteEffects {
  */
 export type InternalSignal =
   | NodeSignal
+  /** A member list names the address of a member that had left before this node could meet it. */
+  | { readonly type: "addressLeft"; readonly peer: PeerId; readonly address: Address }
   /**
    * A state exchange with an address has failed, or has reached a node that uses another address.
    */

@@ -136,3 +136,19 @@ test("a tick does not repeat after deployments if its ring is opened on first us
     expect([await deliver("first"), await deliver("second")]).toEqual([false, true]);
   });
 });
+
+test.for([0, -1])(
+  "the first lock after a deployment does not wait for stale DNS: instance %i",
+  async (i) => {
+    const cluster = newCluster();
+    const options = { discovery: "stale", reportsExits: false } as const;
+    const app = new VirtualDeployment(cluster, (node) => node.ready(), options);
+    await cluster.run(async () => {
+      await app.scale(3);
+      await cluster.sleep("40s");
+      await app.roll();
+      const lock = app.nodes.at(i)!.lock("x", () => true, { policy: "majority", timeoutMs: 7000 });
+      expect(await lock).toBe(true);
+    });
+  },
+);

@@ -32,6 +32,7 @@ import {
   HearsayError,
   later,
   LazyMap,
+  NO_PEER,
   retransmitLimit,
   Throttle,
   shortenedValue,
@@ -40,6 +41,7 @@ import type {
   Address,
   Incarnation,
   Instant,
+  InternalSignal,
   NodeSignal,
   PeerId,
   Peers,
@@ -529,6 +531,13 @@ export class Claims implements SuspicionEffects {
     // The member must refute the accused incarnation, and not only the suspected incarnation.
     else this.#raiseIncarnation(member, incarnation);
     this.suspicions.verify(member, verdict, this.#call.now);
+  }
+
+  /** Reports the address of a member that had left before this node could meet it. */
+  signalLeftAddress({ addr, port }: PushNodeState): void {
+    const address = formatAddress(addr, port);
+    const effects: { signal(signal: InternalSignal): void } = this.#call.effects;
+    if (address !== undefined) effects.signal({ type: "addressLeft", peer: NO_PEER, address });
   }
 
   /**

@@ -496,6 +496,7 @@ export function mergeRows(
       case NODE_STATE.left: {
         const claim = { type: "dead", incarnation, node, from: node } as const;
         claims.handleDead(claim, source);
+        if (table.get(node) === undefined) claims.signalLeftAddress(row);
         break;
       }
       default: {

@@ -105,3 +105,21 @@ test("a list without this node drops no instance, and a new order is no change",
     step.cluster.instances.has(ADDRESS_OF_C),
   ]).toEqual([true, false, true, true]);
 });
+
+test.for<RingCase>([
+  ["its member has left", (step) => (step.register("d"), step.down("d", "left"))],
+  ["a member list shows a leave", ({ cluster, now }) => cluster.onAddressLeft("4" as Address, now)],
+])(
+  "a bootstrap does not wait for a listed address that refuses connections if %s",
+  ([, arrange]) => {
+    const step = new LedRing().withoutState();
+    const addresses = ["4" as Address];
+    const election = step.election({ a: {} });
+    step.list("", { addresses, refusing: addresses });
+    expect(bootstrapObstacle(step, election)).toBeDefined();
+    arrange(step);
+    expect(bootstrapObstacle(step, election)).toBeUndefined();
+    step.list("", { addresses });
+    expect(bootstrapObstacle(step, election), "a new process may be there").toBeDefined();
+  },
+);

@@ -118,7 +118,7 @@ function unansweredInstances(
   for (const address of cluster.bystanders) waiting.delete(address);
   for (const name of answers.keys()) waiting.delete(cluster.addressOf(name) as Address);
   // A refused connection is no evidence of an exit. It only shows that no new process has replaced
-  // a process that is known to have exited.
+  // a process that is known to have left or exited.
   const vacated = cluster.vacatedAddresses;
   for (const address of refusing)
     if (ring.dropsUnlisted || vacated.has(address)) waiting.delete(address);
