@@ -1,7 +1,7 @@
 /**
  * The seeds that were declared dead, each with the members that the cluster had at that time: its
  * *electorate*. While such a seed is silent, it may be on the other side of a partition. Both sides
- * have recorded the same electorate, so only the side with its majority may bootstrap a ring,
+ * have recorded the same electorate, so only the side with its quorum may bootstrap a ring,
  * however long the partition lasts and whichever instances start meanwhile.
  * @see docs/protocols/recovery.md#lost-seeds
  * @module

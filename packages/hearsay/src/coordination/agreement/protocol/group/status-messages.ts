@@ -48,7 +48,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     floor: reportedFloor(step),
     copy: ring.successors && ring.replicated && storedCopyOf(ring.replicated, ring.successors),
     offline: attempt > 0 ? cluster.offlineStates.get(ring.name) : undefined,
-    lostSeeds: attempt > 0 ? reportedLostSeeds(step) : undefined,
+    lostSeeds: attempt > 0 ? reportedLostSeeds(step, String(ring.rule)) : undefined,
   });
 }
 
@@ -65,8 +65,11 @@ export function askStatus(step: RingStep, names: Iterable<string>): void {
 }
 
 /** Returns the status with which a node answers if it does not have the ring open. */
-export function closedStatus(ring: string, attempt: number, facts: NodeFacts): RingStatus {
-  const { cluster, timing, now } = facts;
+export function closedStatus(
+  ring: string,
+  attempt: number,
+  { cluster, timing, now }: NodeFacts,
+): RingStatus {
   return {
     type: "status",
     ring,
@@ -88,7 +91,6 @@ export function closedStatus(ring: string, attempt: number, facts: NodeFacts): R
     memoryMs: 0,
     floor: 0,
     offline: attempt > 0 ? cluster.offlineStates.get(ring) : undefined,
-    lostSeeds: attempt > 0 ? reportedLostSeeds(facts) : undefined,
   };
 }
 

@@ -104,7 +104,7 @@ export function lostSeedObstacle(
   // A side that has all running seeds loses no seed, so it stops counting this side after a minute.
   // `"listed-majority"` accepts that risk, so that jobs outlive the host of the only seed.
   const needsSeed = !ring.dropsUnlisted && !cluster.hasLiveSeed;
-  const own = needsSeed ? cluster.lostSeeds : cluster.outvotingSeeds(isPresent);
+  const own = needsSeed ? cluster.lostSeeds : cluster.outvotingSeeds(ring.rule, isPresent);
   const reported = [...answers.values()].flatMap(({ lostSeeds = [] }) => lostSeeds);
   const lost = [...new Set([...own, ...reported])].filter(
     (name) => !answers.has(name) && !cluster.isDismissed(name),
@@ -115,8 +115,11 @@ export function lostSeedObstacle(
 }
 
 /** Returns the `lostSeeds` for a status, from which a candidate that joined later learns of them. */
-export function reportedLostSeeds({ cluster, self }: NodeFacts): string[] | undefined {
-  const lost = cluster.outvotingSeeds((name) => name === self || cluster.live.has(name));
+export function reportedLostSeeds(
+  { cluster, self }: NodeFacts,
+  rule: string,
+): string[] | undefined {
+  const lost = cluster.outvotingSeeds(rule, (name) => name === self || cluster.live.has(name));
   return lost.length > 0 ? lost : undefined;
 }
 
