@@ -374,8 +374,18 @@ function withoutReplicas(
   });
 }
 
-test("replicas that had left report that a new instance has started their map", () =>
+test("a new instance learns from another member that the replicas have left, and waits for them", () =>
   withoutReplicas("close", async (cluster, fresh) => {
+    await expect(add(fresh)).rejects.toThrow("latest state is on the disk of b");
+    for (const node of await cluster.form(["a", "b"], options)) open(node);
+    await cluster.sleep("5s");
+    expect(await add(fresh)).toBe(2);
+  }));
+
+test("replicas that had left report that a new cluster has started their map", () =>
+  withoutReplicas("close", async (cluster, unused) => {
+    await Promise.all([unused.close(), cluster.node("worker").close()]);
+    const [fresh] = await cluster.form(["other"], options);
     await add(fresh);
     const back = await cluster.form(["a", "b"], options);
     const troubles = troublesOf(...back);
