@@ -181,15 +181,16 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
 test("the table has every exported protocol", async () => {
   const entries = new URL("packages/hearsay/src/entry/", ROOT);
   const machines = new Set<string>();
-  // These two entries are for tests.
-  for (const file of readdirSync(entries).filter((one) => !/^(?:conformance|sim)\./u.test(one))) {
+  // These entries are for tests, and for our own packages.
+  for (const file of readdirSync(entries).filter(
+    (one) => !/^(?:conformance|internal|sim)\./u.test(one),
+  )) {
     const exported = (await import(new URL(file, entries).href)) as object;
     for (const [name, value] of Object.entries(exported)) {
       if (value?.prototype?.handle?.length === 4) machines.add(name);
     }
   }
-  const hosts = ["NodeMachine", "Recorder"];
-  expect(new Set([...hosts, ...TABLE.map(({ name }) => name)])).toEqual(machines);
+  expect(new Set(["NodeMachine", ...TABLE.map(({ name }) => name)])).toEqual(machines);
 });
 
 test(
