@@ -1,10 +1,11 @@
 /**
  * Runs seeds of the agreement campaign on the sources, and prints a line for each failure. Each
- * seed generates two histories: one with general faults, and one that tests how a cluster starts.
+ * seed generates three histories: one with general faults, one that tests how a cluster starts, and
+ * one with another usage of the API.
  *
  *     npm run campaign:agreement -- 1..1000
  *     npm run campaign:agreement -- 17 52 --print          also prints the failing histories
- *     npm run campaign:agreement -- 1..200 --only starts   or --only faults
+ *     npm run campaign:agreement -- 1..200 --only starts   or faults, or usages
  * @see docs/campaigns.md
  * @module
  */
@@ -14,6 +15,7 @@ import { planOf } from "../packages/simulator/src/test/agreement/plan.ts";
 import { setupOf, startSetupOf } from "../packages/simulator/src/test/agreement/setup.ts";
 import { startPlanOf } from "../packages/simulator/src/test/agreement/start-plan.ts";
 import { AgreementTrial } from "../packages/simulator/src/test/agreement/trial.ts";
+import { usagePlanOf, usageSetupOf } from "../packages/simulator/src/test/agreement/usages.ts";
 import { runSeeds } from "./campaign-seeds.mjs";
 
 const { values, positionals } = parseArgs({
@@ -24,8 +26,9 @@ const { values, positionals } = parseArgs({
 const kinds = [
   { name: "faults", draw: setupOf, plan: planOf },
   { name: "starts", draw: startSetupOf, plan: startPlanOf },
+  { name: "usages", draw: usageSetupOf, plan: usagePlanOf },
 ].filter(({ name }) => name === (values.only ?? name));
-if (kinds.length === 0) throw new Error(`--only takes faults or starts, and is "${values.only}"`);
+if (kinds.length === 0) throw new Error(`--only takes faults, starts or usages, and is "${values.only}"`);
 
 const tally = {};
 await runSeeds(positionals, async (seed) => {

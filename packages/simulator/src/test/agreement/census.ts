@@ -48,6 +48,8 @@ export class Census {
   readonly #bypassed = new Set<Memory>();
   /** The instances that can have such a ring: they have run without those disks, and have served or still run. */
   readonly #founders = new Set<Counted>();
+  /** The instances that were in the cluster before they opened the ring, and so know of its disks. */
+  readonly #lateOpeners = new Set<Counted>();
   /** The instances of the last steady state. The fields below describe what has happened since. */
   #steady = new Set<Counted>();
   #departures: { readonly instance: Counted; isCrash: boolean }[] = [];
@@ -66,7 +68,8 @@ export class Census {
     this.#now = now;
   }
 
-  started(instance: Counted): void {
+  started(instance: Counted, isLate = false): void {
+    if (isLate) this.#lateOpeners.add(instance);
     this.#present.set(instance, -Infinity);
     this.#unsettle(0);
     const meetsRival = this.#bypassed.delete(instance.memory) && this.#founders.size > 0;
@@ -188,10 +191,11 @@ export class Census {
     return !memory.isLost && this.#keepers.has(memory);
   }
 
-  /** The disks of earlier instances do not help new instances that run without them. */
+  /** The disks of earlier instances do not help new instances that run without them, and cannot know of them. */
   #checkAllGone(): boolean {
     const present = [...this.#present.keys()].map(({ memory }) => memory);
-    const memories = present.length > 0 ? present : [...this.#keepers];
+    const knowsDisks = [...this.#present.keys()].some((one) => this.#lateOpeners.has(one));
+    const memories = present.length > 0 && !knowsDisks ? present : [...this.#keepers];
     if (this.#departures.length === 0 || memories.some((one) => this.#hasState(one))) return false;
     for (const memory of this.#keepers) this.#bypassed.add(memory);
     for (const instance of this.#present.keys()) this.#founders.add(instance);
@@ -213,7 +217,7 @@ export class Census {
     const { policy, least } = this.#setup;
     const { size } = this.#steady;
     if (this.#disturbedAt === undefined || policy === "none") return size;
-    const isMajority = policy === "majority" || policy === "listed-majority";
+    const isMajority = policy === "majority" || policy === "listed-majority" || policy === "default";
     return Math.min(size, isMajority ? 3 : least);
   }
 

@@ -30,6 +30,7 @@ interface FleetDependencies {
   closing(process: Process): void;
   exited(process: Process, isCrash: boolean): void;
   roleChanged(process: Process): void;
+  open(process: Process): void;
   reopen(process: Process, closedMs: number): Promise<void>;
   /** A fault has ended, or a process starts on a used disk. */
   returned(): void;
@@ -40,7 +41,7 @@ const SEEDS = 3;
 /** Longer than a lease. */
 const PAUSE_MS = 7000;
 const ORDERLY =
-  /^(?:run|bootstrap|calm|revive|leave|stop|close|kill|re\w+|add|role|weight|upgrade)\b(?<!repair)/u;
+  /^(?:run|bootstrap|calm|revive|leave|stop|close|kill|re\w+|add|open|role|weight|upgrade)\b(?<!repair)/u;
 /** The faults that `repair` ends. */
 const PARTITIONS = /^(?:partition|bridge|ring|isolate|cut|coordinator isolate)\b/u;
 /** The commands that leave no fault of the network, a disk or the arbiter behind. */
@@ -69,6 +70,8 @@ export class Fleet {
   readonly #dependencies: FleetDependencies;
   readonly #memories = new Map<string, Memory>();
   readonly #names: Set<string>;
+  /** The names that the command `open` has given. */
+  readonly #opened = new Set<string>();
   #cluster: VirtualCluster | undefined;
   #arbiter: VirtualArbiter | undefined;
 
@@ -106,7 +109,7 @@ export class Fleet {
 
   options(name: string): CommonOptions {
     const { hasList, hasDisks, start } = this.#setup;
-    const seeds = this.addressesOf(name);
+    const seeds = this.joins(name) ? [] : this.addressesOf(name);
     const discovery = hasList ? "auto" : start?.by === "list" ? seeds : undefined;
     return {
       ...(discovery === undefined ? { seeds } : { discovery, seeds: [] }),
@@ -115,10 +118,20 @@ export class Fleet {
     };
   }
 
+  /** Whether a process finds the cluster with `node.join()`. */
+  joins(name: string): boolean {
+    const by = this.#setup.start?.by;
+    return (by === "join" || by === "joinSeed") && name !== "n1";
+  }
+
+  opensAtStart(name: string): boolean {
+    return this.#setup.late === undefined || this.isRevived || this.#opened.has(name);
+  }
+
   /** Unless the setup fixes them, seeds are some nodes that should run, and some that do. */
   addressesOf(name: string): string[] {
     const { start } = this.#setup;
-    if (start?.by === "firstNode" && name === "n1") return [];
+    if ((start?.by === "firstNode" || start?.by === "join") && name === "n1") return [];
     const names = [...this.#names];
     if (start !== undefined) return [...names.slice(0, start.count), ...this.retiredAddresses];
     const wanted = names.filter((one) => !this.retired.has(one));
@@ -144,7 +157,7 @@ export class Fleet {
     const kept = this.#memories.get(node.name);
     // The manual promises updates on disk only at the quorum level.
     const { hasDisks, policy } = this.#setup;
-    const isVolatile = !hasDisks || policy === "all" || policy === "arbiter";
+    const isVolatile = !hasDisks || policy === "all" || policy === "arbiter" || policy === "default";
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isFinished: false, isWorker: true, stalls: 0, isSlow: false };
     const process = { name: node.name, node, platform, memory, isReopening: false, ...states };
@@ -209,6 +222,12 @@ export class Fleet {
       case "retire":
         this.retired.add(name);
         return true;
+      case "open":
+        this.#open(name);
+        return true;
+      case "remove":
+        await this.#remove(name);
+        return true;
       case "role":
       case "weight":
         if (process?.isEnding === false) this.setTag(process, verb, last);
@@ -250,6 +269,21 @@ export class Fleet {
       this.#bury(process, false);
     };
     platform.setTimeout(() => void end(), 1);
+  }
+
+  #open(name: string): void {
+    const process = this.running.get(name);
+    if (process !== undefined && !this.#opened.has(name)) {
+      process.platform.setTimeout(() => this.#dependencies.open(process), 1);
+    }
+    this.#opened.add(name);
+  }
+
+  async #remove(name: string): Promise<void> {
+    const [operator] = this.staying;
+    if (operator === undefined || this.running.has(name)) throw new ScenarioError(0, name);
+    await this.cluster.until(() => operator.node.member(name)?.state !== "alive");
+    await operator.node.forceLeave(name);
   }
 
   #reopen(process: Process, closedMs: number): void {
@@ -342,6 +376,7 @@ export class Fleet {
 
   async #revive(): Promise<void> {
     const { cluster, running, retired } = this;
+    for (const name of running.keys()) if (!this.opensAtStart(name)) this.#open(name);
     this.isRevived = true;
     await cluster.until(() =>
       [...running.values()].every((one) => !one.isEnding && !one.isReopening),

@@ -7,6 +7,8 @@
  *     retire n1                          it does not come back after the faults
  *     role n1 worker | idle,  weight n1 3
  *     reopen n1 n2 300                   closes the rings of the job and of the locks, and opens them again after so many ms
+ *     open n1 n2                         opens the rings of a late history, also after each later restart
+ *     remove n1 n2                       an operator calls `forceLeave`
  *     arbiter down | slow 700 | lossy | cut n1 | mended
  *     coordinator isolate | pause | kill | restart | reopen     strikes the current leader
  *     skew n1 40000                      steps a wall clock by so many ms, within what the manual allows

@@ -12,18 +12,26 @@ export const NEW_RING_MS = 5000;
 
 /** Addresses that are configured once, and stay the same whoever runs. */
 export interface Start {
-  /** The option `seeds`, a fixed list as `discovery`, or `seeds` on all nodes but the first. */
-  readonly by: "seeds" | "list" | "firstNode";
+  /**
+   * The option `seeds`, a fixed list as `discovery`, or `seeds` on all nodes but the first. With
+   * `join`, no node has seeds, and the others call `node.join()` with the first node. With
+   * `joinSeed`, that first node is its own seed.
+   */
+  readonly by: "seeds" | "list" | "firstNode" | "join" | "joinSeed";
   /** How many of the first nodes the addresses name. */
   readonly count: number;
   /** Further addresses, of machines that no longer exist. They stay silent. */
   readonly retired: number;
 }
 
+/** What happens before the first use of the rings: see `late-plan.ts`. */
+export type Late = "partition" | "removal" | "restart";
+
 export interface Setup {
   readonly seed: number;
   readonly nodes: number;
-  readonly policy: (typeof POLICIES)[number] | "listed-majority";
+  /** With `default`, the program passes no policy. */
+  readonly policy: (typeof POLICIES)[number] | "listed-majority" | "default";
   /** Members that must run: more than half of the most that ever do, for a fixed quorum. */
   readonly least: number;
   /** On a slow network, more faults strike while a change is under way. */
@@ -35,8 +43,10 @@ export interface Setup {
   readonly isOrderly: boolean;
   /** Whether discovery lists every instance and reports exits. Otherwise the nodes have seeds. */
   readonly hasList: boolean;
-  /** Only in a history of starts. Other histories without a list have seeds that run. */
+  /** Histories with neither this nor a list have seeds that run. */
   readonly start?: Start;
+  /** Set if an instance opens its rings only at the command `open`. */
+  readonly late?: Late;
 }
 
 const DRAWN = ["majority", "majority", "arbiter", ...POLICIES] as const;
@@ -69,6 +79,11 @@ export function startSetupOf(seed: number, range: readonly [number, number]): Se
   const retired = by === "firstNode" || rng.below(5) > 0 ? 0 : pickOne([1, 1, nodes], rng);
   const own = { least: 1, hasDisks: rng.below(4) === 0, isOrderly: false, hasList: false };
   return { ...setup, ...own, policy, start: { by, count, retired } };
+}
+
+/** Whether the policy also covers keys and locks. Otherwise keys follow gossip, and locks are refused. */
+export function hasLeasedKeys({ policy }: Setup): boolean {
+  return policy !== "all" && policy !== "default";
 }
 
 /** How long the first ring waits for running voters, beyond the time that it takes with a list. */

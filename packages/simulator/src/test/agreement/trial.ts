@@ -24,9 +24,9 @@ import type { Process } from "./fleet.ts";
 import { firstIllegalCall, secondTake } from "./linearizability.ts";
 import type { Call } from "./linearizability.ts";
 import { SecondRings } from "./second-rings.ts";
-import { NEW_RING_MS, newRingMsOf } from "./setup.ts";
+import { hasLeasedKeys, NEW_RING_MS, newRingMsOf } from "./setup.ts";
 import type { Setup } from "./setup.ts";
-import { expectRefusal, MAP_GROUP, repeatCalls, TICK_MS, work } from "./workload.ts";
+import { expectRefusal, join, MAP_GROUP, repeatCalls, TICK_MS, work } from "./workload.ts";
 import type { Work, Workplace } from "./workload.ts";
 
 /** Counts of many histories, by name. */
@@ -95,6 +95,7 @@ export class AgreementTrial implements Trial, Workplace {
       roleChanged: (process) => {
         if (this.#workOf(process) !== undefined) this.#noteMembership(process, process.isWorker);
       },
+      open: (process) => this.#open(process, true),
       reopen: (process, closedMs) => this.#reopen(process, closedMs),
       returned: () => this.#watched.get(MAP_GROUP)?.census.replicaReturned(),
       diskErased: (memory) => {
@@ -117,7 +118,7 @@ export class AgreementTrial implements Trial, Workplace {
         reportedMs: -Infinity,
       });
     }
-    if (setup.start === undefined || setup.policy === "arbiter") return;
+    if (setup.start === undefined || setup.late !== undefined || setup.policy === "arbiter") return;
     this.#secondRings = new SecondRings<Process>({
       rings: this.#watched.size,
       now,
@@ -129,8 +130,7 @@ export class AgreementTrial implements Trial, Workplace {
       follows: ({ node }, { name }) =>
         node.rings().some(({ halt, coordinator }) => halt === undefined && coordinator === name),
       ringsOf: (process) => {
-        const rings = [...(this.#works.get(process)?.rings ?? [])];
-        const names = rings.flatMap(([name, ring]) => (namesOwner(ring) ? name : []));
+        const names = [...this.#watched.keys()].filter((name) => this.#serves(process, name));
         return setup.hasMap && servesMap(process) ? [...names, MAP_GROUP] : names;
       },
       votersOf: ({ node }, ring) => node.rings().find(({ name }) => name === ring)?.voters ?? [],
@@ -161,10 +161,9 @@ export class AgreementTrial implements Trial, Workplace {
         watched.census.lossReported(error.received === "restarted");
       }
     });
-    for (const { census } of this.#watched.values()) census.started(process);
     if (this.#hasBegun) this.#secondRings?.started(process);
-    this.#works.set(process, work(process, this));
-    this.#workOf(process)?.watch(() => this.#ask(process));
+    if (this.fleet.joins(node.name)) return join(process).then(() => this.#open(process));
+    return this.fleet.opensAtStart(node.name) ? this.#open(process) : undefined;
   };
 
   readonly obey = async (
@@ -197,6 +196,8 @@ export class AgreementTrial implements Trial, Workplace {
     const idle = fleet.staying.filter(({ isWorker }) => !isWorker);
     const lacking = setup.least - (fleet.running.size - idle.length);
     for (const one of idle.slice(0, Math.max(0, lacking))) fleet.setTag(one, "role", "worker");
+    const hasOpened = (): boolean => fleet.staying.every((one) => this.#works.has(one));
+    if (!hasOpened()) await cluster.until(hasOpened);
     if (this.#isOutnumbered) await this.#removeRetiredAddresses(cluster);
     if ((await this.#recover(cluster)) !== undefined) await this.#forceLeave(cluster);
     await cluster.until(() => this.#secondRings?.isOpen !== true);
@@ -223,6 +224,22 @@ export class AgreementTrial implements Trial, Workplace {
   readonly served = (process: Process, calledMs: number): void => {
     this.#watched.get(MAP_GROUP)?.census.served(process, calledMs);
   };
+
+  #open(process: Process, isLate = false): void {
+    if (process.isEnding) return;
+    for (const { census } of this.#watched.values()) census.started(process, isLate);
+    this.#works.set(process, work(process, this));
+    this.#workOf(process)?.watch(() => this.#ask(process));
+  }
+
+  /** A ring serves an instance if it names the owner of a key. A default ring always does, so it must name a leader. */
+  #serves(process: Process, name: string): boolean {
+    const ring = this.#works.get(process)?.rings.get(name);
+    if (ring === undefined) return false;
+    if (this.setup.policy !== "default") return namesOwner(ring);
+    const view = process.node.rings().find((one) => one.name === name);
+    return view?.coordinator !== undefined && view.halt === undefined;
+  }
 
   /** `undefined` while the ring is closed. */
   #workOf(process: Process): Ring | undefined {
@@ -282,10 +299,10 @@ export class AgreementTrial implements Trial, Workplace {
     return survivors.size === 0 ? this.fleet.hasSkew : this.fleet.hasWrongClock;
   }
 
-  /** Under `all`, keys follow gossip, and two own one for a moment. */
+  /** Keys that follow gossip can have two owners. */
   #ask(process: Process): void {
     const ring = this.#workOf(process);
-    if (this.setup.policy !== "all" && ring !== undefined) this.actorsOf("work").ask(process, ring);
+    if (hasLeasedKeys(this.setup) && ring !== undefined) this.actorsOf("work").ask(process, ring);
   }
 
   #stopped(process: Process): void {
@@ -335,13 +352,11 @@ export class AgreementTrial implements Trial, Workplace {
     await this.fleet.removeRetiredAddresses();
   }
 
-  /** A ring serves an instance if it names the owner of a key. */
   #noteService(): void {
     const { staying, running, cluster } = this.fleet;
     for (const [name, { census }] of this.#watched) {
       for (const process of staying) {
-        const ring = this.#works.get(process)?.rings.get(name);
-        if (ring !== undefined && namesOwner(ring)) census.served(process, cluster.now());
+        if (this.#serves(process, name)) census.served(process, cluster.now());
       }
       if (staying.length === running.size) census.advance();
     }
@@ -378,14 +393,14 @@ export class AgreementTrial implements Trial, Workplace {
     if (runners !== 1) return `the job has ${runners} runners`;
     const rings = fleet.staying.map((process) => this.#workOf(process));
     const owners = (key: string): number => {
-      if (setup.policy !== "all") return this.actorsOf("work").ownersOf(key);
+      if (hasLeasedKeys(setup)) return this.actorsOf("work").ownersOf(key);
       return rings.filter((ring) => ring?.isMine(key)).length;
     };
     const key = KEYS.find((one) => owners(one) !== 1);
     if (key !== undefined) return `${key} has ${owners(key)} owners`;
     if (Math.max(...this.actorsOf("work").ticks.keys()) * TICK_MS < since) return "no tick runs";
     const done = this.calls.filter(({ returnedMs }) => (returnedMs ?? 0) > since);
-    const mayLock = setup.policy !== "all" && fleet.staying.every(({ isWorker }) => isWorker);
+    const mayLock = hasLeasedKeys(setup) && fleet.staying.every(({ isWorker }) => isWorker);
     if (mayLock && done.every(({ f }) => f !== "acquire")) return "no lock is granted";
     const isChanged = done.some(({ f }) => f === "add" || f === "update");
     return setup.hasMap && !isChanged ? "no number changes" : undefined;
@@ -398,7 +413,8 @@ export class AgreementTrial implements Trial, Workplace {
     const halts = () => this.#halts();
     const isAutomatic = setup.policy === "all" || setup.policy === "arbiter";
     // A voter's disk can outlive its process, and "none" asks for an operator.
-    const hasProof = setup.hasList && !setup.hasDisks && setup.policy !== "none";
+    const storesVotes = setup.hasDisks && setup.policy !== "default";
+    const hasProof = setup.hasList && !storesVotes && setup.policy !== "none";
     const isGraceful = fleet.isOrderly && !fleet.hasKilled;
     const isOwed = isAutomatic || hasProof || isGraceful || halts().length === 0;
     for (const { process, name } of halts()) {

@@ -9,6 +9,7 @@ import { GROUP_PREFIX } from "../../../../hearsay/src/coordination/updates/proto
 import type { Actors, Turn } from "./actors.ts";
 import type { Fleet, Process } from "./fleet.ts";
 import type { Call } from "./linearizability.ts";
+import { hasLeasedKeys } from "./setup.ts";
 import type { Setup } from "./setup.ts";
 
 /** The holders of the map agree in a group of their own. */
@@ -36,6 +37,7 @@ const READERS = 6;
 const WIND_DOWN_MS = 80;
 /** Longer than a lease. */
 const LONG_HOLD_MS = 9000;
+const JOIN_RETRY_MS = 1000;
 const TAGS = { role: "worker" };
 
 export interface Work {
@@ -48,31 +50,26 @@ export interface Work {
 }
 
 export function work(process: Process, place: Workplace): Work {
-  const { node, platform } = process;
-  const { setup, fleet } = place;
-  const policy: RingPolicy =
-    setup.policy === "arbiter"
-      ? { arbiter: fleet.arbiter.client(node, platform) }
-      : setup.policy === "quorum"
-        ? { quorum: setup.least }
-        : setup.policy;
+  const { node } = process;
+  const { setup } = place;
+  const chosen = policyOf(process, place);
   const rebalance = setup.seed % 4 === 0;
   const rings = new Map<string, Ring>();
   const startJob = () =>
-    node.single("job", (run) => runJob(process, run, place), { policy, tags: TAGS, rebalance });
+    node.single("job", (run) => runJob(process, run, place), { ...chosen, tags: TAGS, rebalance });
   const open = (): void => {
-    rings.set("job", node.ring("job", { policy, tags: TAGS }));
-    rings.set("work", node.ring("work", { policy, tags: TAGS, weightTag: "weight" }));
+    rings.set("job", node.ring("job", { ...chosen, tags: TAGS }));
+    rings.set("work", node.ring("work", { ...chosen, tags: TAGS, weightTag: "weight" }));
   };
   const lock = async (holdMs?: number): Promise<void> => {
-    if (policy !== "all" && rings.has("work")) await takeLock(process, place, holdMs);
+    if (hasLeasedKeys(setup) && rings.has("work")) await takeLock(process, place, holdMs);
   };
   let job = startJob();
   open();
   void runTicks(process, rings, place);
-  if (policy !== "all") void repeat(process, place, lock);
+  if (hasLeasedKeys(setup)) void repeat(process, place, lock);
   if (setup.hasMap) {
-    rings.set("hearsay.maps", node.ring("hearsay.maps", { policy }));
+    rings.set("hearsay.maps", node.ring("hearsay.maps", chosen));
     node.map("numbers");
     void repeat(process, place, () => changeNumber(process, place));
     void repeat(process, place, () => readNumber(process, place), READERS);
@@ -93,6 +90,23 @@ export function work(process: Process, place: Workplace): Work {
       if (!process.isEnding) job = startJob();
     },
   };
+}
+
+function policyOf(
+  { node, platform }: Process,
+  { setup: { policy, least }, fleet }: Workplace,
+): { readonly policy?: RingPolicy } {
+  if (policy === "arbiter") return { policy: { arbiter: fleet.arbiter.client(node, platform) } };
+  if (policy === "quorum") return { policy: { quorum: least } };
+  return policy === "default" ? {} : { policy };
+}
+
+/** Joins the first node, and tries again until it answers. */
+export async function join(process: Process): Promise<void> {
+  while (!process.isEnding) {
+    if (await process.node.join("n1").catch(expectRefusal)) return;
+    await process.platform.sleep(JOIN_RETRY_MS);
+  }
 }
 
 /** Repeats every recent tick and every `take` of a token, so that nothing is forgotten unnoticed. */
