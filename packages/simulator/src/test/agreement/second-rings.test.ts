@@ -5,12 +5,11 @@ import { SecondRings } from "./second-rings.ts";
 interface Scene {
   /** The addresses of every instance. Unless it is given, `a` is the only seed. */
   readonly addresses?: readonly string[];
-  readonly isSeedless?: boolean;
   readonly hasDisk?: boolean;
 }
 
 /** Three instances serve, and then `a` restarts. The test moves `a`, and `b` and `c` stay together. */
-function restart({ addresses = ["a"], isSeedless = false, hasDisk = false }: Scene = {}) {
+function restart({ addresses = ["a"], hasDisk = false }: Scene = {}) {
   const instance = (name: string): Counted => ({
     name,
     memory: { isLost: false, isVolatile: !hasDisk },
@@ -31,7 +30,7 @@ function restart({ addresses = ["a"], isSeedless = false, hasDisk = false }: Sce
     rings: 1,
     now: () => state.now,
     running: () => running,
-    addressesOf: (name) => (isSeedless && name === "a" ? [] : addresses),
+    addressesOf: () => addresses,
     connects: (...names) => !(state.isPartitioned && names.includes("a")),
     isDisturbed: () => state.isPartitioned || state.isOtherFault,
     sees: (one, other) => state.sees || (one === a) === (other === a),
@@ -47,15 +46,21 @@ function restart({ addresses = ["a"], isSeedless = false, hasDisk = false }: Sce
     rings.review();
     for (const end = state.now + ms; state.now < end; rings.review()) state.now += 100;
   };
-  /** Lets `a` serve, and returns the excuse for acting beside `b`. */
-  const serve = () => (run(0, { serves: true }), rings.between(a, b)?.cause);
+  /** Lets `a` serve, and returns whether it may act beside `b`. */
+  const serve = () => (run(0, { serves: true }), rings.between(a, b) !== undefined);
   return { rings, running, run, serve, a, b, c };
 }
 
+/** A partition has hidden the restarted instance for 5 s. */
+function hiddenRestart() {
+  const restarted = restart();
+  restarted.run(5000, { isPartitioned: true });
+  return restarted;
+}
+
 test("a seed that a partition has hidden for 5 s may act beside the others", () => {
-  const { rings, run, serve, b, c } = restart();
-  run(5000, { isPartitioned: true });
-  expect(serve()).toBe("unreached");
+  const { rings, serve, b, c } = hiddenRestart();
+  expect(serve()).toBe(true);
   expect(rings.between(b, c)).toBeUndefined();
   expect(rings.witnessed().map(({ acted }) => acted)).toEqual([new Set(["job"])]);
 });
@@ -81,39 +86,32 @@ test.each<[string, Scene, (run: ReturnType<typeof restart>["run"]) => void]>([
     (run) => (run(60_000, { isPartitioned: true }), run(100, { isPartitioned: false })),
   ],
   ["its disk has the ring", { hasDisk: true }, (run) => run(5000, { isPartitioned: true })],
-  ["its disk has the ring, even without seeds", { hasDisk: true, isSeedless: true }, () => {}],
   [
     "it follows a leader of the first ring",
-    { isSeedless: true },
-    (run) => run(0, { follows: true }),
+    {},
+    (run) => (run(5000, { isPartitioned: true }), run(0, { follows: true })),
   ],
-  ["it has no seeds, but has joined", { isSeedless: true }, (run) => run(1000, { sees: true })],
+  ["it has no seeds, and there was no fault", { addresses: [] }, (run) => run(5000)],
 ])("a restarted instance has no excuse if %s", (_, scene, play) => {
   const { rings, run, serve } = restart(scene);
   play(run);
-  expect(serve()).toBeUndefined();
+  expect(serve()).toBe(false);
   expect(rings.since(0, "job")).toBeUndefined();
 });
 
-test("an instance without seeds may act at once, but the instances that have seeds may not", () => {
-  const { rings, serve, b, c } = restart({ isSeedless: true });
-  expect(serve()).toBe("seedless");
-  expect(rings.between(b, c)).toBeUndefined();
-});
-
 test("the excuse ends 10 s after the rings have met, and covers nothing acknowledged later", () => {
-  const { rings, run, serve, a, b } = restart({ isSeedless: true });
+  const { rings, run, serve, a, b } = hiddenRestart();
   serve();
-  run(9900, { sees: true });
+  run(9900, { sees: true, isPartitioned: false });
   expect(rings.between(a, b)).toBeDefined();
   run(100);
   expect(rings.between(a, b)).toBeUndefined();
-  expect(rings.since(10_000, "job")).toBeDefined();
-  expect(rings.since(10_001, "job")).toBeUndefined();
+  expect(rings.since(15_000, "job")).toBeDefined();
+  expect(rings.since(15_001, "job")).toBeUndefined();
 });
 
 test("no report is due if the second ring has exited before the meeting", () => {
-  const { rings, running, serve } = restart({ isSeedless: true });
+  const { rings, running, serve } = hiddenRestart();
   serve();
   running.shift();
   expect(rings.witnessed()).toEqual([]);
@@ -123,14 +121,14 @@ test.each([
   [["a"], ["job"]],
   [["b", "c", "a"], []],
 ])("if a restarted instance lists the voters %j, reports are due for %j", (voters, due) => {
-  const { rings, run, serve } = restart({ isSeedless: true });
+  const { rings, run, serve } = hiddenRestart();
   run(0, { voters });
   serve();
   expect(rings.witnessed().map(({ acted }) => acted)).toEqual([new Set(due)]);
 });
 
 test("a second ring excuses no loss in a ring that the other instances never had", () => {
-  const { rings, serve } = restart({ isSeedless: true });
+  const { rings, serve } = hiddenRestart();
   serve();
   expect(rings.since(0, "job")).toBeDefined();
   expect(rings.since(0, "work")).toBeUndefined();
@@ -140,7 +138,7 @@ test.each([
   [[], []],
   [["b", "c"], ["job"]],
 ])("if the others have yielded and list the voters %j, reports are due for %j", (voters, due) => {
-  const { rings, run, serve, b, c } = restart({ isSeedless: true });
+  const { rings, run, serve, b, c } = hiddenRestart();
   for (const one of [b, c]) rings.yielded(one, "job");
   run(0, { voters });
   run(0, { voters: [] });

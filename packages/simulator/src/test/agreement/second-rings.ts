@@ -1,11 +1,8 @@
 /**
- * The two cases in which restarted instances may bootstrap a second ring beside a running one. They
- * are judged by the faults, and by what the public API shows: members, leaders, and who serves.
- *
- *     unreached   instances start without the ring's state, outnumber their silent addresses, and
- *                 a fault keeps every running voter from them for 5 s
- *     seedless    an instance without seeds starts without the ring's state
- *
+ * The one case in which restarted instances may bootstrap a second ring beside a running one: they
+ * start without the ring's state, outnumber their silent addresses, and a fault keeps every running
+ * voter from them for 5 s. It is judged by the faults, and by what the public API shows: members,
+ * leaders, and who serves.
  * @see docs/campaigns.md#starts
  * @module
  */
@@ -18,7 +15,7 @@ export interface Surroundings<Instance> {
   readonly rings: number;
   now(): number;
   running(): readonly Instance[];
-  /** The seeds of an instance, or its fixed list. */
+  /** The seeds of an instance, its fixed list, or the address that it has joined. */
   addressesOf(name: string): readonly string[];
   /** Whether neither a fault nor a pause keeps an answer or a refusal from an instance. */
   connects(name: string, address: string): boolean;
@@ -34,7 +31,6 @@ export interface Surroundings<Instance> {
 }
 
 export interface SecondRing {
-  readonly cause: "unreached" | "seedless";
   readonly fromMs: number;
   /** Infinite until the rings have met, and the leases of the ring that yields have ended. */
   toMs: number;
@@ -201,7 +197,7 @@ export class SecondRings<Instance extends Counted> {
   /** Whether a newcomer's ring continues from its disk: only that can serve before the wait has ended. */
   #hasResumed(instance: Instance, ring: string): boolean {
     const { startMs, resumed } = this.#newcomers.get(instance) as Newcomer;
-    const isEarly = this.#world.now() - startMs < NEW_RING_MS && !this.#isSeedless(instance);
+    const isEarly = this.#world.now() - startMs < NEW_RING_MS;
     if (isEarly && this.#unconfirmed.get(instance.memory)?.includes(ring)) resumed.add(ring);
     return resumed.has(ring);
   }
@@ -239,7 +235,7 @@ export class SecondRings<Instance extends Counted> {
     });
     if (finder === undefined) return;
     newcomer.foundMs = Math.min(newcomer.foundMs, now);
-    const isInTime = now - newcomer.startMs < NEW_RING_MS && !this.#isSeedless(instance);
+    const isInTime = now - newcomer.startMs < NEW_RING_MS;
     if (isInTime || now >= newcomer.foundMs + IN_FLIGHT_MS) {
       this.#assign(instance, this.#sides.get(finder.memory));
     }
@@ -252,17 +248,17 @@ export class SecondRings<Instance extends Counted> {
     });
     const others = running.filter((one) => !this.#newcomers.has(one));
     const leader = others.find((one) => world.follows(instance, one));
-    const cause = others.length === 0 || leader !== undefined ? undefined : this.#causeOf(group);
+    const isSecond = others.length > 0 && leader === undefined && this.#isUnreached(group);
     const known = leader ?? others.find((one) => world.sees(instance, one));
     let side = known && this.#sides.get(known.memory);
-    if (cause !== undefined && side === undefined) {
+    if (isSecond && side === undefined) {
       const fromMs = Math.min(...group.map((one) => this.#newcomers.get(one)?.startMs ?? 0));
       const state = { toMs: Infinity, isMeeting: false, acted: new Set<string>() };
       const contested = new Set(this.#ringsKnownTo(others));
       const resumed = group.flatMap(({ memory }) =>
         Array.from(this.#states.get(memory) ?? []).concat(this.#unconfirmed.get(memory) ?? []),
       );
-      side = { cause, fromMs, contested, resumed, founders: group, others, ...state };
+      side = { fromMs, contested, resumed, founders: group, others, ...state };
       this.all.push(side);
       this.#unitedAt = Infinity;
     }
@@ -272,18 +268,12 @@ export class SecondRings<Instance extends Counted> {
     }
   }
 
-  #causeOf(group: readonly Instance[]): SecondRing["cause"] | undefined {
+  #isUnreached(group: readonly Instance[]): boolean {
     const world = this.#world;
-    if (group.some((one) => this.#isSeedless(one))) return "seedless";
-    const isUnreached = group.some((one) => {
+    return group.some((one) => {
       const { startMs, silent, wasDisturbed } = this.#newcomers.get(one) as Newcomer;
       return wasDisturbed && world.now() - startMs >= NEW_RING_MS && silent.size < group.length;
     });
-    return isUnreached ? "unreached" : undefined;
-  }
-
-  #isSeedless({ name }: Instance): boolean {
-    return this.#world.addressesOf(name).length === 0;
   }
 
   #assign(instance: Instance, side: SecondRing | undefined): void {

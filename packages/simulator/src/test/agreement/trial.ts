@@ -210,7 +210,7 @@ export class AgreementTrial implements Trial, Workplace {
     this.always();
     const watched = [...this.#watched.values()];
     const causes = watched.flatMap(({ census }) => census.losses.map(({ cause }) => cause));
-    const seconds = this.#secondRings?.all.map(({ cause }) => cause) ?? [];
+    const seconds = this.#secondRings?.all.map(() => "unreached") ?? [];
     for (const cause of new Set([...causes, ...seconds])) this.#count(cause);
     if (watched.some(({ lapses }) => lapses.length > 0)) this.#count("forgot");
     if (causes.length + seconds.length === 0) this.#count(`no loss permitted: ${setup.policy}`);
