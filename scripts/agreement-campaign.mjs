@@ -28,7 +28,8 @@ const kinds = [
   { name: "starts", draw: startSetupOf, plan: startPlanOf },
   { name: "usages", draw: usageSetupOf, plan: usagePlanOf },
 ].filter(({ name }) => name === (values.only ?? name));
-if (kinds.length === 0) throw new Error(`--only takes faults, starts or usages, and is "${values.only}"`);
+if (kinds.length === 0)
+  throw new Error(`--only takes faults, starts or usages, and is "${values.only}"`);
 
 const tally = {};
 await runSeeds(positionals, async (seed) => {

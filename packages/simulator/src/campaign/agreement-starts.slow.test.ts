@@ -1,4 +1,4 @@
-/** With seeds and fixed lists, restarts leave one holder, except in the two cases that the manual states. */
+/** With seeds and fixed lists, restarts leave one holder, except in the case that the manual states. */
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { SEED, seeds, sized } from "../../../../scripts/gate.mjs";
 import { AgreementProtocol } from "../../../hearsay/src/coordination/agreement/protocol/index.ts";
@@ -31,7 +31,7 @@ async function play(nodes: number, start: Start, faults: string, own: Partial<Se
 afterEach(() => void vi.restoreAllMocks());
 
 test(
-  "restarts of seeds leave one holder, or a second ring of a stated case is reported",
+  "restarts of seeds leave one holder, or a second ring of the stated case is reported",
   async () => {
     const count = seeds(3, 300).length;
     const tally: Tally = {};
@@ -42,7 +42,7 @@ test(
     process.stdout.write(`agreement, starts: ${JSON.stringify(tally)}\n`);
     expect(tally["acquire"]).toBeGreaterThan(count);
     if (count < 200) return;
-    for (const name of ["unreached", "seedless", "meetings", "outnumbered"]) {
+    for (const name of ["unreached", "meetings", "outnumbered"]) {
       expect(tally[name], name).toBeGreaterThan(0);
     }
     expect(tally["no loss permitted: majority"]).toBeGreaterThan(count / 10);
@@ -81,12 +81,12 @@ test.each<[string, number, Start, string, Partial<Setup>]>([
 });
 
 test.each([
-  ["unreached", ONE_SEED],
-  ["seedless", NO_SEEDS],
-])("a second ring of the case %s is reported when the rings meet", async (cause, start) => {
+  ["the only seed", ONE_SEED],
+  ["a first node without seeds", NO_SEEDS],
+])("the second ring of %s behind a partition is reported when the rings meet", async (_, start) => {
   const { verdict, tally } = await play(3, start, HIDDEN_RESTART);
   expect(verdict).toBe("right");
-  expect(tally).toMatchObject({ [cause]: 1, meetings: 2 });
+  expect(tally).toMatchObject({ unreached: 1, meetings: 2 });
 });
 
 test("a seed that restarts while the other seed is down joins the ring", async () => {

@@ -217,7 +217,8 @@ export class Census {
     const { policy, least } = this.#setup;
     const { size } = this.#steady;
     if (this.#disturbedAt === undefined || policy === "none") return size;
-    const isMajority = policy === "majority" || policy === "listed-majority" || policy === "default";
+    const isMajority =
+      policy === "majority" || policy === "listed-majority" || policy === "default";
     return Math.min(size, isMajority ? 3 : least);
   }
 

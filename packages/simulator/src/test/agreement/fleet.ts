@@ -157,7 +157,8 @@ export class Fleet {
     const kept = this.#memories.get(node.name);
     // The manual promises updates on disk only at the quorum level.
     const { hasDisks, policy } = this.#setup;
-    const isVolatile = !hasDisks || policy === "all" || policy === "arbiter" || policy === "default";
+    const isVolatile =
+      !hasDisks || policy === "all" || policy === "arbiter" || policy === "default";
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isFinished: false, isWorker: true, stalls: 0, isSlow: false };
     const process = { name: node.name, node, platform, memory, isReopening: false, ...states };

@@ -1,0 +1,46 @@
+/** One runner means one also without a policy, with `node.join()`, and with rings that are opened late. */
+import { expect, test } from "vitest";
+import { SEED, seeds, sized } from "../../../../scripts/gate.mjs";
+import type { Setup } from "../test/agreement/setup.ts";
+import { AgreementTrial } from "../test/agreement/trial.ts";
+import type { Tally } from "../test/agreement/trial.ts";
+import { usageOf, usagePlanOf, USAGES, usageSetupOf } from "../test/agreement/usages.ts";
+import { runCampaign } from "./program-campaign.ts";
+import { runTrial } from "./trial.ts";
+
+const DAY_MS = 86_400_000;
+
+test(
+  "no usage of the API leads to a second holder, and all work continues after the faults",
+  async () => {
+    const count = seeds(USAGES.length, 300).length;
+    const tally: Tally = {};
+    const setupOf = (seed: number): Setup => usageSetupOf(seed, [3, sized(4, 7)]);
+    const plan = (seed: number): string => usagePlanOf(setupOf(seed));
+    const options = { seeds: count, firstSeed: SEED, maxTries: 40, plan };
+    const make = (seed: number): AgreementTrial => new AgreementTrial(setupOf(seed), tally);
+    const { faults } = await runCampaign(make, options);
+    process.stdout.write(`agreement, usages: ${JSON.stringify(tally)}\n`);
+    if (count < USAGES.length) return;
+    for (const name of ["open", "remove"]) expect(faults[name], name).toBeGreaterThan(0);
+    expect(tally["ticks"]).toBeGreaterThan(count);
+    if (count >= 200) expect(tally["no loss permitted: default"]).toBeGreaterThan(count / 20);
+  },
+  DAY_MS,
+);
+
+// Each of these histories once had two holders, or lost an acknowledged update.
+test.each([
+  ["a default job runs once in a partition", "defaultFaults", 55],
+  ["a default job runs once when most instances restart before a partition", "defaultStarts", 36],
+  ["a first node that the others have joined restarts into their ring", "join", 37],
+  ["a long partition before the first use leaves one ring", "partition", 66],
+  ["a new instance makes no quorum of a side that has not used the ring", "partition", 17],
+  ["members that have returned after forceLeave count in a partition", "removal", 46],
+  ["a late opener keeps the updates on the disks of restarting voters", "restart", 61],
+])("%s", async (_, usage, seed) => {
+  expect(usageOf(seed)).toBe(usage);
+  const setup = usageSetupOf(seed, [3, 7]);
+  const report = await runTrial(new AgreementTrial(setup, {}), usagePlanOf(setup));
+  expect(report).not.toHaveProperty("error");
+});
