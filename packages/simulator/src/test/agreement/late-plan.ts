@@ -25,6 +25,7 @@ const SCENES: Readonly<Record<Late, (scene: Scene) => string[]>> = {
   partition: partitionBeforeUse,
   removal: removalAndReturn,
   restart: openDuringRestart,
+  rollout: openAfterRollout,
 };
 
 export function latePlanOf(setup: Setup): string {
@@ -91,9 +92,20 @@ function openDuringRestart(scene: Scene): string[] {
   ];
 }
 
+/** A deployment replaces the instances one by one, and the new instances have not used the rings yet. */
+function openAfterRollout({ planned, rng }: Scene): string[] {
+  const { all } = planned;
+  const lines = [`open ${planned.some(all, all.length).join(" ")}`, USE];
+  for (const name of rng.below(2) === 0 ? all : all.toReversed()) {
+    lines.push(`add ${planned.newcomer()}`, "run 1000ms");
+    lines.push(`close ${name}`, `retire ${name}`, "run 2000ms");
+  }
+  return lines;
+}
+
 /**
- * Returns the smaller and the larger side. A side that can be the majority has a seed, because
- * nothing else would name that side to the other.
+ * Returns the smaller and the larger side. Without a policy, a majority does not wait for its lost
+ * seeds, so the manual excludes a second ring only if that side has a seed.
  */
 function sidesOf(scene: Scene, hidden: readonly string[]): [string[], string[]] {
   const { planned, rng, setup } = scene;
@@ -105,6 +117,7 @@ function sidesOf(scene: Scene, hidden: readonly string[]): [string[], string[]] 
     const small = draw(scene, candidates, size);
     const large = all.filter((name) => !small.includes(name));
     const named = small.length + 1 < large.length ? [large] : [small, large];
+    if (setup.policy !== "default") return [small, large];
     if (named.every((side) => side.some((name) => seeds.has(name)))) return [small, large];
   }
 }

@@ -25,7 +25,7 @@ export interface Start {
 }
 
 /** What happens before the first use of the rings: see `late-plan.ts`. */
-export type Late = "partition" | "removal" | "restart";
+export type Late = "partition" | "removal" | "restart" | "rollout";
 
 export interface Setup {
   readonly seed: number;

@@ -284,7 +284,8 @@ export class AgreementTrial implements Trial, Workplace {
     if (setup.policy === "all" && !fleet.isOrderly) return;
     // An arbiter stores the tokens and the ticks. Its ticks expire by the wall clock, so they need assumption 3 of the manual.
     const isStored = setup.policy === "arbiter" && !(promised === "memory" && fleet.hasWrongClock);
-    if (isLease || isStored) return this.#offend(description);
+    // In a graceful deployment, the ticks stay in the cluster even if the ring ends.
+    if (isLease || isStored || setup.late === "rollout") return this.#offend(description);
     const losses = census
       .lossesBetween(evidence, fleet.cluster.now())
       .filter((loss) => promised === "memory" || this.#mayLowerTokens(loss));

@@ -44,12 +44,16 @@ export function usageSetupOf(seed: number, range: readonly [number, number]): Se
     return { ...setup, start: { by, count: 1, retired: 0 } };
   }
   const start = { by: "seeds", count: 2 + rng.below(2), retired: 0 } as const;
+  const hasList = rng.below(4) === 0;
+  if (usage === "restart" && rng.below(3) === 0) {
+    return { ...setup, late: "rollout", hasList: rng.below(2) === 0, hasMap: false };
+  }
   return {
     ...setup,
     // A smaller cluster has hardly a partition in which both sides could count a quorum.
     nodes: Math.min(range[1], setup.nodes + 1),
     late: usage,
-    ...(rng.below(4) === 0 ? { hasList: true } : { start }),
+    ...(hasList ? { hasList } : { start }),
     ...(usage === "restart" && { policy: "majority", hasDisks: true, hasMap: true }),
   };
 }
