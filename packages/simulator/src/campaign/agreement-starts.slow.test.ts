@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { SEED, seeds, sized } from "../../../../scripts/gate.mjs";
 import { AgreementProtocol } from "../../../hearsay/src/coordination/agreement/protocol/index.ts";
+import { SeedList } from "../../../hearsay/src/coordination/agreement/protocol/seed-list.ts";
 import { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { Fleet } from "../test/agreement/fleet.ts";
 import { startSetupOf } from "../test/agreement/setup.ts";
@@ -172,7 +173,9 @@ describe("a planted fault is found:", () => {
   }
 
   test("a hidden seed does not wait", async () => {
-    changeSeeds((given, fleet) => (fleet.hasKilled ? [] : [...given]));
+    vi.spyOn(SeedList.prototype, "startWait").mockImplementation(function (this: SeedList, since) {
+      this.waitEndsAt = since;
+    });
     expect((await play(3, ONE_SEED, HIDDEN_RESTART)).verdict).toMatch(/two (?:own|act)/u);
   });
 

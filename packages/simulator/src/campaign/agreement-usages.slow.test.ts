@@ -29,15 +29,15 @@ test(
   DAY_MS,
 );
 
-// Each of these histories once had two holders, or lost an acknowledged update.
+// Each of these histories once had two holders, repeated a tick, or lost an update.
 test.each([
   ["a default job runs once in a partition", "defaultFaults", 55],
-  ["a default job runs once when most instances restart before a partition", "defaultStarts", 36],
   ["a first node that the others have joined restarts into their ring", "join", 37],
   ["a long partition before the first use leaves one ring", "partition", 66],
   ["a new instance makes no quorum of a side that has not used the ring", "partition", 17],
   ["members that have returned after forceLeave count in a partition", "removal", 46],
   ["a late opener keeps the updates on the disks of restarting voters", "restart", 61],
+  ["no tick repeats if a deployment ends a ring that is opened on first use", "restart", 47],
 ])("%s", async (_, usage, seed) => {
   expect(usageOf(seed)).toBe(usage);
   const setup = usageSetupOf(seed, [3, 7]);
