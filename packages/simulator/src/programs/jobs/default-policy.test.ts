@@ -205,3 +205,17 @@ test("a deployment whose instances await ring.ready() can change the ring's poli
   await cluster.sleep("10s");
   expect(deployment.nodes.filter((node) => node.ring("shards").isMine("key"))).toHaveLength(1);
 });
+
+test("a job that waits for a failing discovery provider names it", async () => {
+  const work = new Work();
+  const discovery = (): Promise<string[]> => Promise.reject(new Error("the registry is down"));
+  const node = work.cluster.createNode({ name: "a", discovery });
+  work.program(node);
+  await work.cluster.run(() => node.start());
+  await work.cluster.sleep("2m");
+  const halt = work.troubles.findLast(({ code }) => code === "ERR_HALTED");
+  expect([work.runners.size, halt?.message]).toEqual([
+    0,
+    expect.stringContaining("discovery provider"),
+  ]);
+});

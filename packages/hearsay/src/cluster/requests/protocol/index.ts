@@ -15,6 +15,6 @@ export type {
 } from "./events.ts";
 export { Requests } from "./requests.ts";
 export type { RequestsOptions } from "./requests.ts";
-export { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES, REQUESTS_CHANNEL } from "./wire.ts";
+export { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "./wire.ts";
 export type { EncodedValue } from "./wire.ts";
 export { UPDATE_REQUESTS } from "./reserved-names.ts";

@@ -56,6 +56,11 @@ export class SeedList {
     return this.waitEndsAt === NEVER && this.addresses.size > 0;
   }
 
+  /** Whether this node has met no member, and its seeds or its discovery have given no address. */
+  get isUnresolved(): boolean {
+    return this.waitEndsAt === NEVER && this.addresses.size === 0;
+  }
+
   /** The time when the next call is due. */
   get deadline(): Instant {
     return this.calling.size === 0 ? NEVER : later(this.calledAt, CALL_MS);

@@ -34,6 +34,7 @@ const OPEN =
   "A member that has restarted votes only after it has opened the map or ring again, and while its disk works";
 const ON_DISK =
   "A member whose votes are on a disk is waited for after its exit: restart it with the same snapshot directory";
+const SLOW = 'If round trips take more than a second, use the preset "wan"';
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
@@ -54,6 +55,14 @@ const CALL_HALT: Halt = {
   why: "notAgreed",
   words: `this node starts no ring in its first ${SEED_WAIT_MS / 1000} s in a cluster, because running members may not have found it yet`,
   cure: "Allow more time for the first call after a start",
+  missing: [],
+};
+
+const UNRESOLVED_HALT: Halt = {
+  why: "notAgreed",
+  words:
+    "this node starts no ring while its seeds or its discovery give no address, because other members may run the ring",
+  cure: "Check the names of the seeds, or the discovery provider",
   missing: [],
 };
 
@@ -125,7 +134,8 @@ export function haltOf(
     };
   }
   if (replicated === undefined && ring.role.leader === undefined) {
-    if (awaitsCall({ ring, cluster }, now)) return CALL_HALT;
+    if (awaitsCall({ ring, cluster }, now))
+      return cluster.seeds.isUnresolved ? UNRESOLVED_HALT : CALL_HALT;
     // Check the seeds here, because a node that keeps yielding to other candidates never finishes
     // an election that would find this obstacle.
     const silent = seedObstacle({ ring, cluster }, cluster.participants.length + 1);
@@ -152,7 +162,7 @@ export function haltOf(
     return { why: "notAgreed", words, cure: `${CONNECT}. ${OPEN}`, missing };
   }
   const lack = isLeased(rule) ? "the lease of this node has expired" : "this node has no leader";
-  return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
+  return { why: "noLease", words: `${lack}${waits}`, cure: `${CONNECT}. ${SLOW}`, missing };
 }
 
 function listHalt(obstacle: ListObstacle): Halt {
