@@ -46,6 +46,13 @@ test.skipIf(lacksPostgres())("agents keep maps and ticks in the database", async
   expect(await a("POST", once)).toMatchObject({ isFirst: true });
   expect(await a("GET", "rings")).toMatchObject({ rings: [{ name: "cron", policy: "arbiter" }] });
 
+  const [{ address }] = (await a("GET", "members"))["members"] as [{ address: string }];
+  const flags = `--name stray --bind 127.0.0.1:0 --http 127.0.0.1:0 --cluster other --join ${address}`;
+  const stray = new Command(["agent", ...flags.split(" ")], { HEARSAY_DATABASE });
+  onTestFinished(() => void stray.child.kill("SIGKILL"));
+  expect((await stray.ended).status).toBeGreaterThan(0);
+  expect(stray.stderr).toContain("closes instead of starting");
+
   await killAll();
   const c = await start("c");
   expect(await c("POST", once)).toMatchObject({ isFirst: false });

@@ -131,7 +131,6 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       database: postgres?.database,
     };
     node = createNode({ ...options, logger, closeOnSignals: false, externalWork: true });
-    node.assumeOwnSeed();
     openDurableMaps(node, settings);
   } catch (error) {
     recordingFile?.close();
@@ -157,6 +156,12 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       signals.end("nameLost");
     });
   }
+  let refusal: Error | undefined;
+  node.ready().catch((error: Error & { readonly code?: string }) => {
+    if (error.code !== "ERR_OPTION") return;
+    refusal = error;
+    signals.end("refused");
+  });
   const hasSecret = typeof credentials.secret === "string";
   const agentKeys = new AgentKeys(node.keys, keys, settings.keyring, hasSecret);
   const eventLog = new EventLog(logger);
@@ -221,6 +226,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     terminal.stdout.write(readyLine(settings, node, http));
     await reportReady(env, `${printable(node.name)} is up at ${node.address}`, logger);
     const why = await signals.ended;
+    if (why === "refused") throw refusal;
     logger.info({ why }, "shutting down");
     const { leaveOnInterrupt: SIGINT, leaveOnTerminate: SIGTERM } = reloading.settings;
     // If another agent has taken over the name, a leave would remove that agent from the cluster.

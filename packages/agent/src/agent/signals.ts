@@ -11,9 +11,9 @@ type Signal = (typeof SIGNALS)[number];
 
 /**
  * The reason why an agent shuts down. `left` means that it was asked to leave by something other
- * than a signal.
+ * than a signal, and `refused` that its node has closed instead of becoming ready.
  */
-type EndReason = Signal | "left" | "nameLost";
+type EndReason = Signal | "left" | "nameLost" | "refused";
 
 export class Signals {
   /** Resolves with the reason when the agent should shut down. */

@@ -1113,14 +1113,6 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * @internal Makes this node its own seed, for the first agent, which has no seeds but is the seed
-   * of the other agents. Call this before `start`.
-   */
-  assumeOwnSeed(): void {
-    this.#life.isOwnSeed = true;
-  }
-
-  /**
    * @internal Transfers this node's maps, for an agent that exits without leaving. Resolves with
    * the names of the maps that could not be transferred.
    */

@@ -58,8 +58,6 @@ export class Lifecycle implements ShutdownNode {
   readonly subsystems: Subsystems;
   readonly shutdown: Shutdown;
   addressGuard: AddressGuard | undefined;
-  /** Whether a node without seeds behaves like a node whose only seed is itself. */
-  isOwnSeed = false;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
