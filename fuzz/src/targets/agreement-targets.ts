@@ -16,6 +16,12 @@ const ODD_INTEGERS = [0, Number.MAX_SAFE_INTEGER - 0x100_0000_0000, Number.MAX_S
 const ODD_FLOATS = [-1, Number.NaN, Infinity];
 /** These message types occur only in the story with a crowd, which takes longer. */
 const OF_CROWDS: ReadonlySet<string> = new Set(["notice", "noticed"]);
+const TICK = { key: "=t", run: 1, claim: 1, token: 1, ttlMs: 9, isRecalled: false, isTaken: true };
+/** No story has these messages, so each takes the place of a story's first `status`. */
+const EXTRAS = [
+  { type: "dormant", ring: "majority", term: 0, roster: ["a", "b"], wantsReply: true },
+  { type: "ticks", ring: "majority", ticks: [TICK], forMs: 9 },
+];
 const FLOATS: ReadonlySet<string> = new Set(["weight", "settledWeight", "stamp"]);
 
 /**
@@ -55,6 +61,7 @@ const seeds = once(() => {
     const real = firstsOf(ring, false);
     if (ring !== "majority") return real;
     real.push(...firstsOf(ring, true).filter(({ type }) => OF_CROWDS.has(type)));
+    real.push(...EXTRAS);
     return [...real, ...real.flatMap((one) => oddCopies(one))];
   }) as Message[];
   for (const { type } of AGREEMENT_TYPES) {
@@ -75,9 +82,11 @@ const agreement: Target = {
     const odd = readAgreement(input);
     if (odd === undefined) return;
     const { ring } = odd as { ring?: string };
+    const isExtra = EXTRAS.some(({ type }) => type === odd.type);
     let isPlaced = false;
     const place = (message: Message): Message => {
-      if (isPlaced || kindOf(message) !== kindOf(odd)) return message;
+      const fits = isExtra ? message.type === "status" : kindOf(message) === kindOf(odd);
+      if (isPlaced || !fits) return message;
       isPlaced = true;
       return odd;
     };

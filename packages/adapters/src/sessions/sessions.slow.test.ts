@@ -228,6 +228,8 @@ test("a lone instance works, and leaves the policy of other maps alone", () =>
   inVirtualTime(async (cluster) => {
     const node = await cluster.launch({ name: "a" });
     const store = open(node, { ttlMs: 5000 });
+    // A node without seeds starts no ring in its first 5 s, which the session would not outlive.
+    await cluster.sleep("5s");
     await store.set("id", { user: "ann" });
     expect(await store.get("id")).toEqual({ user: "ann" });
     await cluster.sleep("5s");

@@ -308,7 +308,7 @@ test("a replacement that never reached the old instances skips the calls that wa
 });
 
 test.each(["all", "majority", "arbiter"] as const)(
-  "with %s, the first call of a new cluster succeeds within a second",
+  "with %s, the first call of a new cluster succeeds within a second of the wait for other members",
   async (kind) => {
     const cluster = new VirtualCluster({ seed: 1 });
     const store = new VirtualArbiter(cluster);
@@ -317,7 +317,8 @@ test.each(["all", "majority", "arbiter"] as const)(
         policy: kind === "arbiter" ? { arbiter: store.client(own, platform) } : kind,
       });
     });
-    expect(await cluster.run(() => node.ring("cron").once("x"), { within: "1s" })).toBe(true);
+    const within = kind === "majority" ? "6s" : "1s";
+    expect(await cluster.run(() => node.ring("cron").once("x"), { within })).toBe(true);
   },
 );
 

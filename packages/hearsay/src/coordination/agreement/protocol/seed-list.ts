@@ -28,7 +28,7 @@ const OLDER_MEMBERS = 16;
 export class SeedList {
   /**
    * The end of the wait before a bootstrap. It is `NEVER` until the node has met a member or has
-   * found that it is the only seed. A node without seeds never waits.
+   * found that it is the only seed. A node on port 0 without seeds never waits.
    */
   waitEndsAt: Instant = -Infinity as Instant;
   /**
