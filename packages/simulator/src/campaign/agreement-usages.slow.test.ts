@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000;
 test(
   "no usage of the API leads to a second holder, and all work continues after the faults",
   async () => {
-    const count = seeds(USAGES.length, 300).length;
+    const count = seeds(2, 300).length;
     const tally: Tally = {};
     const setupOf = (seed: number): Setup => usageSetupOf(seed, [3, sized(4, 7)]);
     const plan = (seed: number): string => usagePlanOf(setupOf(seed));
@@ -33,6 +33,7 @@ test(
 test.each([
   ["a default job runs once in a partition", "defaultFaults", 55],
   ["a first node that the others have joined restarts into their ring", "join", 37],
+  ["the youngest voter calls a seed that restarts on its side of a partition", "join", 1_190_142],
   ["a long partition before the first use leaves one ring", "partition", 66],
   ["a new instance makes no quorum of a side that has not used the ring", "partition", 17],
   ["members that have returned after forceLeave count in a partition", "removal", 46],

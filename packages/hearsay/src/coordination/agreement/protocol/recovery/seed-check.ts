@@ -37,6 +37,8 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   for (const member of ring.replicated?.members ?? []) {
     const isSelf = member.run === ring.run;
     if (!member.isVoter || isPlaceholder(member) || cluster.isGone(member.name)) continue;
+    // A voter behind a partition cannot call a seed that restarts on this side.
+    if (ring.role.leader === undefined && ring.unanswered.has(member.name)) continue;
     const address = isSelf ? cluster.address : cluster.addressOf(member.name);
     (cluster.seeds.has(address) ? seeds : others).push(member);
     if (others.length === CALLERS) break;
