@@ -179,7 +179,7 @@ test("recordings replay, also from a degraded state", async () => {
   await cluster.sleep("2m");
   await cluster.close();
   expect([...everDegraded]).toEqual(["recorded"]);
-  expect(files.at(-1)).toContain('"declared":"eventLoop"');
+  expect(files.at(-1)).toContain('"degradedReason":"eventLoop"');
   for (const file of files) {
     const { replayer } = replayNode(readRecording(file));
     for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
