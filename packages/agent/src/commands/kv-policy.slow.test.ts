@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { expect, it } from "vitest";
+import { freePort } from "../../../../scripts/free-port.mjs";
 import { runCommand } from "../cli.ts";
 import { sees, startAgent } from "../test/agent-process.ts";
 import type { Ready } from "../test/agent-process.ts";
@@ -86,7 +87,8 @@ it(
   { timeout: PROCESS_TEST_MS },
   async () => {
     const startedAt = performance.now();
-    const { ready } = await startAgent("a");
+    // On port 0, no member could know the agent's address, so it would not wait.
+    const { ready } = await startAgent("a", "--bind", `127.0.0.1:${await freePort()}`);
     await kv(ready, "open ids --policy majority");
     await until(async () => expect(await kv(ready, "add ids n")).toMatch(/^\d+$/u));
     expect(performance.now() - startedAt).toBeGreaterThan(5000);
