@@ -165,7 +165,7 @@ run 1s`,
         text: "Each side is right, as far as it can see. Membership has no majority and no leader: it shows which nodes are reachable, not which side may act.",
       },
       {
-        at: repaired + 300,
+        at: repaired + 50,
         title: "The partition heals.",
         text: "Nodes still try to reach dead members periodically. One answer is enough to reconnect the two sides.",
       },
