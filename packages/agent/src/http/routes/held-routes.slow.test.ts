@@ -129,7 +129,9 @@ it("shares a lock with programs of the library, and says who has it when the wai
 });
 
 it("names the owners that the library names, and moves keys when a client goes", async () => {
-  const owners = b.node.ring("plain").owners("k", 2);
+  const ring = b.node.ring("plain");
+  await until(() => expect(ring.members).toEqual(["b"]));
+  const owners = ring.owners("k", 2);
   expect(await run(a, "ring", "owner", "plain", "k", "--count", "2")).toBe(
     `${owners.join("\n")}\n`,
   );
