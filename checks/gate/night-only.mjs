@@ -22,10 +22,12 @@ const WITH_TOOLS = [
 /** Simulations that measure traffic, accuracy or speed in larger clusters. */
 const MEASUREMENTS = [
   "aggregates/accuracy",
+  "gossip/aged-cluster",
   "gossip/aggregates",
   "gossip/links",
   "gossip/map-traffic",
   "gossip/maps-at-scale",
+  "gossip/rollout",
   "gossip/zones",
   "maps/map-scale",
   "messaging/many-callers",
@@ -34,5 +36,8 @@ const MEASUREMENTS = [
 /** Trials of the large benchmarks at a small size. */
 const BENCHMARKS = ["hundreds", "thousand"].map((name) => `checks/packages/${name}.slow.test.ts`);
 
+/** Each case waits 5 s for a new agent's ring. `single.slow.test.ts` also tests `hearsay lock`. */
+const LOCK_COMMAND = "packages/agent/src/commands/lock.slow.test.ts";
+
 /** @type {readonly string[]} */
-export const NIGHT_ONLY = [...WITH_TOOLS, ...MEASUREMENTS, ...BENCHMARKS];
+export const NIGHT_ONLY = [...WITH_TOOLS, ...MEASUREMENTS, ...BENCHMARKS, LOCK_COMMAND];

@@ -1,6 +1,6 @@
 /** A Kubernetes rollout of gossip nodes, whose list of pods is sorted, has pages and lags. */
 import { expect, test } from "vitest";
-import { seeds, sized } from "../../../../../scripts/gate.mjs";
+import { seeds } from "../../../../../scripts/gate.mjs";
 import { around } from "../../network/place.ts";
 import { PagedList } from "../../test/paged-list.ts";
 import { VirtualCluster } from "../index.ts";
@@ -17,8 +17,7 @@ const CASES = seeds(1, 5).flatMap((seed) =>
   ]),
 );
 
-// Each case takes half a minute.
-test.each(sized(CASES.slice(-1), CASES))(
+test.each(CASES)(
   "no pod of 100 is ready without the map (from m to $prefix, $surge at a time, seed $seed)",
   async ({ seed, prefix, surge, bootMs, turnsSilent }) => {
     const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
