@@ -214,6 +214,22 @@ describe("a planted bug is caught:", () => {
     expect(message).toMatch(/has sent \d+ datagrams too many: the limit is [\d.]+ per second/);
   });
 
+  test("a node that answers each ping on a link twice, but not one that answers once", () => {
+    const answerWith = (acks) => {
+      let ack;
+      const watch = scenario(undefined, undefined, (sent) => {
+        if (sent.node === "b" && sent.packet?.parts[0]?.wire.type === "ack") ack = sent;
+        return [sent];
+      });
+      for (let ping = 0; ping < 500; ping++) {
+        for (let one = 0; one < acks; one++) watch.sent(ack);
+        watch.step("b", "chunk");
+      }
+    };
+    expect(() => answerWith(1)).not.toThrow();
+    expect(() => answerWith(2)).toThrow(/datagrams too many/);
+  });
+
   test("a suspect that is called without end", () => {
     const { checker, message } = violationOf(undefined, undefined, (sent) => {
       const isCall = sent.packet?.parts[0]?.wire.type === "suspect" && sent.packet.parts.length > 1;

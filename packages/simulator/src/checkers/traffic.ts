@@ -75,6 +75,7 @@ export class Traffic implements Checker {
     }
     if (isCall(packet)) account.call(to, now);
     else if (!isPing(packet) || !this.#paysForSweep(node, account, now)) account.datagrams--;
+    if (packet.parts[0]?.wire.type === "ack") account.hasAcked = true;
     if (packet.size <= MAX_PACKET_BYTES) return undefined;
     return `sends a packet of ${packet.size} bytes, more than ${MAX_PACKET_BYTES}`;
   }
@@ -86,6 +87,9 @@ export class Traffic implements Checker {
     // step.
     if (input === "datagram" || input === "packet") account.datagrams += ANSWERS;
     else if (input === "command") account.take();
+    // A ping can also arrive on a link. Most chunks carry other data, so only the ack is refunded.
+    else if (input === "chunk" && account.hasAcked) account.datagrams++;
+    account.hasAcked = false;
     const { datagrams, streams, calls } = account;
     const { datagramsPerMs, streamsPerMs, callsPerMs } = this.#rates as Rates;
     if (calls < 0) return tooMuch("repeated suspicions to one suspect", calls, callsPerMs);
@@ -129,6 +133,8 @@ class TokenBuckets {
   streams: number;
   /** The remaining budget for last calls to the most recently called suspect. */
   calls = 0;
+  /** Whether the node has sent an ack during the current step. */
+  hasAcked = false;
   readonly sweep = { left: 0, nextAt: -Infinity };
   readonly #calls = new Map<Address, { left: number; at: number }>();
   #at: number;
