@@ -16,9 +16,12 @@ test("no key has two owners in a mixed cluster, with and without an idle member"
     new Set(KEYS.map((key) => nodes.filter((node) => node.ring("shards").isMine(key)).length));
   await cluster.sleep("5s");
   expect(owners()).toEqual(new Set([1]));
+  const changes: unknown[] = [];
+  nodes[1].ring("shards").watch((change) => changes.push(change));
   await cluster.launch({ name: "agent", seeds: ["a"] });
   await cluster.sleep("5s");
   // The old node still assigns some of its keys to the agent.
   expect(Math.max(...owners())).toBe(1);
   expect(nodes[1].ring("shards").members).toEqual(["a", "b", "old"]);
+  expect(changes).toEqual([]);
 });

@@ -45,7 +45,7 @@ import { MissingRows, MULTICAST_GRACE_MS } from "./missing-rows.ts";
 import { isWholeRow, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
 import { OwnRow } from "./own-row.ts";
 import { PacedPosts } from "./paced-posts.ts";
-import { directoryKey, DirectoryTable, namesAmong, versionHash } from "./table.ts";
+import { directoryKey, DirectoryTable, namesAmong, reportRings, versionHash } from "./table.ts";
 import { DIRECTORY_MESSAGES } from "./wire.ts";
 import type {
   DirectoryContext,
@@ -311,11 +311,12 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
    * Ends this node's multicast if it is complete. The next multicast is started from a timer, so
    * that names that are declared together travel in one multicast.
    */
-  #advance({ now, effects }: DirectoryContext): void {
+  #advance(context: DirectoryContext): void {
+    const { now, effects } = context;
     if (this.hasAck && !this.missing.areAwaited && !this.newcomers.areAwaited) {
       const wasComplete = this.isComplete;
       this.hasAck = false;
-      this.own.endMulticast();
+      reportRings(this.own.endMulticast(), context);
       if (this.newcomers.endMulticast()) this.own.restartSurvey();
       effects.signalDirectory({ type: "settled", isFirst: this.isComplete && !wasComplete });
     }

@@ -118,8 +118,11 @@ export class OwnRow {
     return { member, version, run: firstVersion, keys, base, closed };
   }
 
-  endMulticast(): void {
+  /** Returns the keys whose changes the multicast has carried. */
+  endMulticast(): Iterable<string> {
+    const keys = this.inFlight ?? [];
     this.inFlight = undefined;
     this.isComplete = this.base !== 0;
+    return keys;
   }
 }

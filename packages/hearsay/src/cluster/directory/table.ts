@@ -22,7 +22,10 @@ const MAX_ABSENT_ROWS = 1024;
  */
 const ABSENT_MS = OUTAGE_MS;
 
-/** Another member has begun or ceased to work on the keys of these rings. */
+/**
+ * Another member has begun or ceased to work on the keys of these rings, or this node's own
+ * declaration of them has settled.
+ */
 export interface RingsDeclared {
   readonly type: "ringsDeclared";
   readonly names: readonly string[];
@@ -258,6 +261,11 @@ function report(
     if (names.length === 0) continue;
     context.effects.signalDirectory({ type: "changed", kind, peer, names, ...change });
   }
+  reportRings(keys, context);
+}
+
+/** Tells the node's rings about those keys that name a ring. */
+export function reportRings(keys: Iterable<string>, context: DirectoryContext): void {
   const event: RingsDeclared = { type: "ringsDeclared", names: [...namesAmong(keys, "ring")] };
   if (event.names.length > 0) context.effects.notify(event);
 }

@@ -120,8 +120,8 @@ export class ScriptedRingNode {
   #running(): object {
     return {
       seeds: {},
-      // The other members have declared nothing, so they all own keys.
-      directory: { name: "directory", membersWith: () => [], member: () => 1 },
+      // All other members have declared every ring.
+      directory: { name: "directory", membersWith: () => [1], member: () => 1 },
       machine: { deadline: Infinity },
       driver: {
         command: (to: string, command: Sent) => to === "directory" || this.#obey(command),

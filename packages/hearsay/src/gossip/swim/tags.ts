@@ -49,6 +49,12 @@ export type DrainState = "serving" | "draining";
 export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
 
 /**
+ * Follows the drain letter, and says that the member declares its rings in the directory. Members
+ * of 0.8 lack this letter.
+ */
+export const DECLARES_RINGS_LETTER = "J";
+
+/**
  * Why a member is degraded: it repeatedly loses contact with the other members (`network`), or its
  * event loop is often blocked (`eventLoop`).
  */
@@ -133,6 +139,12 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
   if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
   return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
+}
+
+/** Whether a member can have rings that it does not declare, which is true only of 0.8. */
+export function hasUndeclaredRings(meta: Uint8Array): boolean {
+  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
+  return !letters.includes(DECLARES_RINGS_LETTER) && drainStateIn(meta) !== undefined;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Which members own the keys of a ring without tags. */
 import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { between } from "../../index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const KEYS = Array.from({ length: 200 }, (_, i) => `key-${i}`);
@@ -75,4 +76,57 @@ test("with tags, a member owns keys without the ring", async () => {
     await cluster.sleep("2s");
     expect(ring.members).toEqual(["a", "b"]);
   });
+});
+
+test.for([1, 3])("a joining member whose TCP fails never owns keys: %i workers", async (count) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const names = ["a", "b", "c"].slice(0, count);
+    const workers = await cluster.form(names, {}, (node) => void node.ring("shards"));
+    await cluster.sleep("1s");
+    const changes: unknown[] = [];
+    for (const node of workers) node.ring("shards").watch((change) => changes.push(change));
+    workers[0]!.on("join", () => cluster.links.block("tcp", between(["agent"], names)));
+    await cluster.launch({ name: "agent", seeds: ["a"] });
+    await cluster.sleep("20s");
+    expect(workers[0]!.member("agent")?.state).toBe("alive");
+    expect([changes, ownersOf(workers)]).toEqual([[], new Set([1])]);
+  });
+});
+
+test("a late declaration leaves no key without an owner", () =>
+  withWorkers(async (cluster, workers) => {
+    const late = await cluster.launch({ name: "d", seeds: ["a"] });
+    await cluster.sleep("2s");
+    cluster.links.block("tcp", between(["d"], ["a", "b", "c"]));
+    late.ring("shards");
+    await cluster.sleep("3s");
+    expect(ownersOf([...workers, late])).toEqual(new Set([1, 2]));
+    cluster.links.unblock("tcp", between(["d"], ["a", "b", "c"]));
+    await cluster.sleep("30s");
+    expect(ownersOf([...workers, late])).toEqual(new Set([1]));
+  }));
+
+test("a starting worker gets its requests at once, and never owns all keys", () =>
+  withWorkers(async (cluster, workers) => {
+    const worker = await cluster.launch({ name: "d", seeds: ["a"] }, (node) => {
+      node.handle("shards", () => "d");
+    });
+    const ring = worker.ring("shards");
+    await ring.ready();
+    const lists = new Set([ring.members.join()]);
+    ring.watch(() => lists.add(ring.members.join()));
+    await cluster.until(() => workers[0]!.member("d") !== undefined);
+    expect(await workers[0]!.request("shards", "key", 0)).toBe("d");
+    await cluster.sleep("2s");
+    expect(lists).toEqual(new Set(["a,b,c,d"]));
+  }));
+
+test("the first member that opens a ring takes all its keys", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const [first] = await cluster.form(["a", "b", "c"]);
+  const left: string[] = [];
+  first.ring("shards").watch((change) => left.push(...change.left));
+  await cluster.sleep("1s");
+  expect([first.ring("shards").members, left]).toEqual([["a"], ["b", "c"]]);
 });

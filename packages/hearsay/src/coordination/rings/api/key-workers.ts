@@ -2,25 +2,24 @@
  * Tracks which members work on the keys of a ring without tags: those that have opened the ring, or
  * have a handler with its name.
  *
- * A node declares such rings in the directory. A node that sees any declared ring also declares
- * `DECLARES_RINGS`, and from then on owns only keys of the rings that it has declared. Until then,
- * it owns keys of every ring, as a member of 0.8 does.
+ * A node declares such rings in the directory, and owns no keys until its declaration arrives. A
+ * late declaration therefore gives a key two owners, but never none. A member of 0.8 declares
+ * nothing, and owns keys of every ring.
  * @see docs/internals/rings.md#who-owns-keys
  * @module
  */
 import type { DirectoryCommand } from "../../../cluster/directory/index.ts";
-import { channelBit, HAS_DIRECTORY, LazySet } from "../../../core/kernel/index.ts";
-import { channelsIn } from "../../../gossip/swim/index.ts";
+import { LazySet } from "../../../core/kernel/index.ts";
+import { hasUndeclaredRings } from "../../../gossip/swim/index.ts";
 import type { MemberView } from "../../../gossip/swim/index.ts";
 import type { AskingContext } from "./ring-context.ts";
-
-/** No ring has the empty name. */
-const DECLARES_RINGS = "";
 
 export class KeyWorkers {
   readonly #rings: Pick<AskingContext, "self" | "host" | "requests">;
   readonly #opened = new LazySet<string>();
   readonly #declared = new LazySet<string>();
+  /** The declared rings about which this node has not heard from the other members yet. */
+  readonly #unanswered = new LazySet<string>();
 
   constructor(rings: Pick<AskingContext, "self" | "host" | "requests">) {
     this.#rings = rings;
@@ -40,16 +39,13 @@ export class KeyWorkers {
   review(rings: readonly string[]): void {
     const directory = this.#rings.host.running?.directory;
     if (directory === undefined) return;
-    let isAnyOpen = false;
-    for (const ring of rings.filter((name) => name !== DECLARES_RINGS)) {
+    for (const ring of rings) {
       // A handler counts only for a ring that exists, so requests alone start no directory.
       const isOpened = this.#opened.has(ring);
       const exists = isOpened || directory.membersWith("ring", ring).length > 0;
       const isHandled = this.#rings.requests()?.handlers.has(ring) === true;
       this.#declare(ring, isOpened || (exists && isHandled));
-      isAnyOpen ||= exists;
     }
-    if (isAnyOpen) this.#declare(DECLARES_RINGS, true);
   }
 
   /** Returns the members that work on a ring's keys, or all members if none has declared it. */
@@ -58,20 +54,23 @@ export class KeyWorkers {
     const { directory } = host.need();
     const workers = new Set(directory.membersWith("ring", ring));
     if (workers.size === 0 && !this.#declared.has(ring)) return members;
-    const declaring = new Set(directory.membersWith("ring", DECLARES_RINGS));
+    if (workers.size > 0 || directory.isSettled("ring", ring)) this.#unanswered.delete(ring);
+    // Without this guess, every starting instance would own all keys for a round trip.
+    const assumesWorkers = this.#unanswered.has(ring);
     return members.filter(({ name, meta }) => {
       if (name === self) return this.#declared.has(ring);
       const peer = directory.member(name);
-      // A Serf agent has no directory.
-      if (peer === undefined) return (channelsIn(meta) & channelBit(HAS_DIRECTORY)) !== 0;
-      return workers.has(peer) || !declaring.has(peer);
+      if (peer !== undefined && (assumesWorkers || workers.has(peer))) return true;
+      return hasUndeclaredRings(meta);
     });
   }
 
   #declare(ring: string, isOpen: boolean): void {
     if (isOpen === this.#declared.has(ring)) return;
-    if (isOpen) this.#declared.add(ring);
-    else this.#declared.delete(ring);
+    for (const rings of [this.#declared, this.#unanswered]) {
+      if (isOpen) rings.add(ring);
+      else rings.delete(ring);
+    }
     const { driver, directory } = this.#rings.host.need();
     const command: DirectoryCommand = { type: "declareRing", name: ring, isOpen };
     driver.command(directory.name, command);

@@ -9,6 +9,7 @@ import type { ChannelSet, Incarnation } from "../../../core/kernel/index.ts";
 import {
   CAPABILITY_TAG,
   CLUSTER_TAG,
+  DECLARES_RINGS_LETTER,
   DEGRADED_LETTERS,
   DRAIN_LETTERS,
   encodeTags,
@@ -144,7 +145,8 @@ export function ownMeta(
   }
   const own = new Map(tags);
   const suffix =
-    (drainState ? DRAIN_LETTERS[drainState] : "") + (degraded ? DEGRADED_LETTERS[degraded] : "");
+    (drainState ? DRAIN_LETTERS[drainState] + DECLARES_RINGS_LETTER : "") +
+    (degraded ? DEGRADED_LETTERS[degraded] : "");
   if (channels !== NO_CHANNELS) own.set(CAPABILITY_TAG, formatChannels(channels) + suffix);
   if (cluster !== undefined) own.set(CLUSTER_TAG, cluster);
   return encodeTags(own);
