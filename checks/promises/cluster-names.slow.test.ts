@@ -1,45 +1,28 @@
-/** Today's code beside the real code of the previous version, with another cluster name. */
+/** The previous release never yields to another cluster name, but counts as a member. */
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { previousNodes } from "./simulated.mjs";
 
 const makeOld = await previousNodes();
 
-/** Runs the node "app" in the cluster "shop", and then the unnamed node "tool". */
-async function start(old: "app" | "tool") {
+test("a node without the name of an old application takes no lock in a partition", async () => {
   const cluster = new VirtualCluster({
     seed: 1,
-    makeNode: (options, ports) =>
-      (options.name === old ? makeOld(options, ports as never) : undefined) as never,
+    makeNode: (options, ports) => (options.name === "old" ? makeOld(options, ports) : undefined),
   });
   const database = new VirtualDatabase(cluster);
-  const troubles = new Set<string>();
-  const open = async (name: string, options: object) => {
-    const node = await cluster.launch({ name, database, ...options }, (each) => {
-      each.on("trouble", ({ error }) =>
-        troubles.add(`${name} ${(error as { code?: string }).code}`),
-      );
-    });
-    return node.map<number>("flags", { durable: true });
-  };
-  const app = await cluster.run(() => open("app", { cluster: "shop" }));
-  await cluster.run(() => app.ready());
-  const tool = await cluster.run(() => open("tool", { seeds: ["app"] }));
-  return { cluster, app, tool, troubles };
-}
-
-test.each(["app", "tool"] as const)(
-  "an unnamed node refuses the map of a named member, and both report it (old: %s)",
-  async (old) => {
-    const { cluster, app, tool, troubles } = await start(old);
-    await cluster.run(async () => {
-      await expect(tool.ready()).rejects.toThrow('the cluster name "shop"');
-      await app.add("k");
-      await cluster.sleep("30s");
-    });
-    expect([[...tool], [...troubles].toSorted()]).toEqual([
-      [],
-      ["app ERR_OPTION", "tool ERR_OPTION"],
-    ]);
-  },
-);
+  const holders: string[] = [];
+  await cluster.run(async () => {
+    const old = await cluster.launch({ name: "old", database, cluster: "shop" });
+    const agent = await cluster.launch({ name: "agent", database });
+    for (const node of [old, agent]) node.on("trouble", () => {});
+    await Promise.all([old.ready(), agent.ready()]);
+    await agent.join("old");
+    await cluster.sleep("2s");
+    cluster.partition(["old"], ["agent"]);
+    for (const node of [old, agent])
+      void node.acquireLock("migration").then(() => holders.push(node.name));
+    await cluster.sleep("1m");
+  });
+  expect(holders).toEqual(["old"]);
+});

@@ -58,7 +58,7 @@ test("an exception in a reader of aggregates, rings or Serf's events is a troubl
   a.aggregate("load", () => 1).subscribe(buggy);
   a.ring("work").watch(buggy);
   a.serf.on("event", buggy);
-  await cluster.launch({ name: "b", seeds: ["a"] });
+  await cluster.launch({ name: "b", seeds: ["a"] }, (b) => b.ring("work"));
   await cluster.run(() => a.serf.event("deploy"));
   await cluster.until(() => new Set(troubles).size === 3);
   expect([...new Set(troubles)].toSorted()).toEqual(

@@ -414,7 +414,7 @@ export class Lifecycle implements ShutdownNode {
 
   /**
    * Closes a starting node that would use other rows than a member, before the node can act. A
-   * ready node only reports such a member, so that one wrong agent cannot stop an application.
+   * ready node keeps running, and `ClusterNameGuard` decides whether it may act.
    */
   #checkClusterName({ member }: MemberEvent): void {
     const { readiness } = this.subsystems;

@@ -17,10 +17,18 @@ import { Singles } from "../../coordination/locks/api/singles.ts";
 import { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
 import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
+import { ClusterNameGuard } from "./cluster-name-guard.ts";
 
 type Options = Pick<
   ResolvedNodeOptions,
-  "name" | "seeds" | "discovery" | "database" | "aloneAfterMs" | "eventBuffer" | "membership"
+  | "name"
+  | "cluster"
+  | "seeds"
+  | "discovery"
+  | "database"
+  | "aloneAfterMs"
+  | "eventBuffer"
+  | "membership"
 >;
 
 export interface Ownership {
@@ -31,10 +39,20 @@ export interface Ownership {
   readonly locks: Locks;
   readonly work: WorkSurvey;
   readonly readiness: Readiness;
+  readonly clusterNames: ClusterNameGuard | undefined;
 }
 
 export function makeOwnership(
-  { name, seeds, discovery, database, aloneAfterMs, eventBuffer, membership: asked }: Options,
+  {
+    name,
+    cluster,
+    seeds,
+    discovery,
+    database,
+    aloneAfterMs,
+    eventBuffer,
+    membership: asked,
+  }: Options,
   { clock, rng }: Ports,
   host: NodeSubsystemHost,
   storage: ReplicaStorage | undefined,
@@ -61,10 +79,11 @@ export function makeOwnership(
   });
   const groups: Groups = new Groups(host, clock, readiness, storage, leaseMs);
   const halted = (): void => halts.answer();
+  const clusterNames = database && new ClusterNameGuard(host, database, cluster);
   const rings: Rings = new Rings({
     self: name,
     groups,
-    database,
+    database: clusterNames?.database,
     rng,
     membership,
     buffer: eventBuffer,
@@ -75,7 +94,7 @@ export function makeOwnership(
   const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);
   const locks = new Locks(rings);
   const work = new WorkSurvey(rings, singles, locks);
-  // Subsystems close in this order. Locks come first, so that their calls fail with the shutdown as
+  // Subsystems close in this order. Locks precede rings, so that their calls fail with the shutdown as
   // the reason, and not with a closed ring.
-  return { locks, groups, rings, singles, halts, work, readiness };
+  return { clusterNames, locks, groups, rings, singles, halts, work, readiness };
 }

@@ -38,6 +38,7 @@ import { detachedStore } from "../../cluster/maps/api/detached-store.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 import { MapBackends } from "../../coordination/database/api/map-backends.ts";
 import type { UpdatingNode } from "../../coordination/updates/api/own-updates.ts";
+import type { ClusterNameGuard } from "./cluster-name-guard.ts";
 import { SizeLimits } from "./size-limits.ts";
 import { ZoneSpellings } from "./zone-spellings.ts";
 
@@ -61,6 +62,8 @@ export interface MadeSubsystems {
   readonly locks: Locks;
   readonly halts: Halts;
   readonly work: WorkSurvey;
+  /** @internal */
+  readonly clusterNames: ClusterNameGuard | undefined;
   readonly zoneSpellings: ZoneSpellings;
   /** @internal */
   readonly sizeLimits: SizeLimits;

@@ -52,13 +52,13 @@ const YIELDED: unique symbol = Symbol("yielded");
 
 export class RowTicks {
   readonly #groups: Groups;
-  readonly #database: DatabaseServices;
+  readonly #database: Pick<DatabaseServices, "arbiter" | "claimTick">;
   readonly #calls = new Map<Call, Promise<unknown>>();
   readonly #turns = new TickTurns();
   readonly #rng: Rng;
   #isClosed = false;
 
-  constructor(groups: Groups, database: DatabaseServices, rng: Rng) {
+  constructor(groups: Groups, database: Pick<DatabaseServices, "arbiter" | "claimTick">, rng: Rng) {
     this.#rng = rng;
     this.#groups = groups;
     this.#database = database;

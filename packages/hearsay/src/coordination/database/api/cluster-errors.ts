@@ -13,8 +13,14 @@ export function otherClusterError(
   expected: string,
   received: string,
 ): HearsayError {
-  const message = `the member ${JSON.stringify(member)} has ${describe(received)}, and this node has ${describe(expected)}. The name selects the rows in the database, so they share no durable maps, a lock or job can have two holders, and a tick can run twice. ${REMEDY}`;
+  const message = `the member ${JSON.stringify(member)} has ${describe(received)}, and this node has ${describe(expected)}. The name selects the rows in the database, so they share no durable maps, and the side with fewer members stops using the database for jobs, locks and ticks. ${REMEDY}`;
   return new HearsayError("ERR_OPTION", message, { option: "cluster", expected, received });
+}
+
+export function outnumberedError(member: string, expected: string, received: string): HearsayError {
+  const message = `this node has ${describe(expected)}, and at least as many members have ${describe(received)}, such as ${JSON.stringify(member)}. The node takes no lease and claims no tick, because it would use other rows of the database. ${REMEDY}. If those members have crashed, remove them with forceLeave`;
+  const details = { option: "cluster", expected, received };
+  return Object.assign(new HearsayError("ERR_OPTION", message, details), { mayHaveRun: false });
 }
 
 export function refusedMapError(map: string, member: string, theirs: string): HearsayError {

@@ -40,7 +40,7 @@ import type { Lasting } from "../../../runtime/events/lasting-troubles.ts";
 export interface RingsParts {
   readonly self: string;
   readonly groups: Groups;
-  readonly database: DatabaseServices | undefined;
+  readonly database: Pick<DatabaseServices, "arbiter" | "claimTick"> | undefined;
   readonly rng: Rng;
   readonly membership: MembershipConfig;
   readonly buffer: EventBuffer;
