@@ -20,7 +20,8 @@ const [ann, bob, cem] = nodes;
 await until(() => nodes.every((node) => node.members().length === 3));
 
 const jobs = Array.from({ length: 1000 }, (_, i) => `job-${i}`);
-const ring = ann.ring("jobs");
+// Only members that have opened the ring own its keys.
+const [ring, theirs] = nodes.map((node) => node.ring("jobs"));
 const shares = () => {
   const counts = new Map<string | undefined, number>();
   for (const job of jobs) {
@@ -30,7 +31,6 @@ const shares = () => {
   return counts;
 };
 console.log("jobs per member:", Object.fromEntries([...shares()].sort()));
-const theirs = bob.ring("jobs");
 console.log(
   "bob computes the same owners:",
   jobs.every((job) => ring.owner(job) === theirs.owner(job)),

@@ -121,7 +121,12 @@ export class ScriptedRingNode {
     return {
       seeds: {},
       // All other members have declared every ring.
-      directory: { name: "directory", membersWith: () => [1], member: () => 1 },
+      directory: {
+        name: "directory",
+        membersWith: () => [1],
+        member: () => 1,
+        isSettled: () => true,
+      },
       machine: { deadline: Infinity },
       driver: {
         command: (to: string, command: Sent) => to === "directory" || this.#obey(command),

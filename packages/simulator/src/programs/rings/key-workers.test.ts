@@ -130,3 +130,23 @@ test("the first member that opens a ring takes all its keys", async () => {
   await cluster.sleep("1s");
   expect([first.ring("shards").members, left]).toEqual([["a"], ["b", "c"]]);
 });
+
+test("no key moves if all members open a ring at once", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const nodes = await cluster.form(["a", "b", "c", "d"]);
+  const changes: unknown[] = [];
+  for (const node of nodes) node.ring("shards").watch((change) => changes.push(change));
+  await cluster.sleep("2s");
+  expect(changes).toEqual([]);
+});
+
+test("a worker that starts beside a member without TCP soon leaves it out", () =>
+  withWorkers(async (cluster, workers) => {
+    await cluster.launch({ name: "agent", seeds: ["a"] });
+    const late = await cluster.launch({ name: "d", seeds: ["a"] }, (node) => {
+      cluster.links.block("tcp", between(["agent"], ["a", "b", "c", "d"]));
+      node.ring("shards");
+    });
+    await cluster.sleep("2s");
+    expect(membersAt([...workers, late])).toEqual(Array(4).fill("a,b,c,d"));
+  }));

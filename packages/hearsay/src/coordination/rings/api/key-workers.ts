@@ -18,7 +18,7 @@ export class KeyWorkers {
   readonly #rings: Pick<AskingContext, "self" | "host" | "requests">;
   readonly #opened = new LazySet<string>();
   readonly #declared = new LazySet<string>();
-  /** The declared rings about which this node has not heard from the other members yet. */
+  /** The rings that this node declared without knowing another worker, until that settles. */
   readonly #unanswered = new LazySet<string>();
 
   constructor(rings: Pick<AskingContext, "self" | "host" | "requests">) {
@@ -54,7 +54,7 @@ export class KeyWorkers {
     const { directory } = host.need();
     const workers = new Set(directory.membersWith("ring", ring));
     if (workers.size === 0 && !this.#declared.has(ring)) return members;
-    if (workers.size > 0 || directory.isSettled("ring", ring)) this.#unanswered.delete(ring);
+    if (directory.isSettled("ring", ring)) this.#unanswered.delete(ring);
     // Without this guess, every starting instance would own all keys for a round trip.
     const assumesWorkers = this.#unanswered.has(ring);
     return members.filter(({ name, meta }) => {
@@ -67,11 +67,11 @@ export class KeyWorkers {
 
   #declare(ring: string, isOpen: boolean): void {
     if (isOpen === this.#declared.has(ring)) return;
-    for (const rings of [this.#declared, this.#unanswered]) {
-      if (isOpen) rings.add(ring);
-      else rings.delete(ring);
-    }
+    if (isOpen) this.#declared.add(ring);
+    else this.#declared.delete(ring);
     const { driver, directory } = this.#rings.host.need();
+    if (isOpen && directory.membersWith("ring", ring).length === 0) this.#unanswered.add(ring);
+    else this.#unanswered.delete(ring);
     const command: DirectoryCommand = { type: "declareRing", name: ring, isOpen };
     driver.command(directory.name, command);
   }
