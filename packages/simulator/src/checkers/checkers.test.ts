@@ -215,8 +215,8 @@ describe("a planted bug is caught:", () => {
   });
 
   test("a node that answers each ping on a link twice, but not one that answers once", () => {
-    const answerWith = (acks) => {
-      let ack;
+    const answerWith = (acks: number) => {
+      let ack!: WorldSend;
       const watch = scenario(undefined, undefined, (sent) => {
         if (sent.node === "b" && sent.packet?.parts[0]?.wire.type === "ack") ack = sent;
         return [sent];
