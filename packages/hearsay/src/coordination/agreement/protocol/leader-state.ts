@@ -39,8 +39,8 @@ export interface Follower {
   /** The latest version that the follower may commit by itself. See `early-commit.ts`. */
   earlyVersion?: number;
   latest: Stamp;
-  /** A timestamp that becomes a lease when a quorum has answered `round`. */
-  offer: (Stamp & { readonly round: number }) | undefined;
+  /** The timestamps that become a lease when a quorum has answered their `round`, oldest first. */
+  readonly offers: (Stamp & { readonly round: number })[];
   /** The timestamp of a granted lease, which the next heartbeat delivers. */
   granted: number | undefined;
   /**
@@ -90,6 +90,7 @@ export interface HeartbeatState {
   confirmedRound: number;
   leasedRound: number;
   heartbeats: number;
+  /** The heartbeats since the last confirmed round. After a slow election, it starts below zero. */
   unconfirmedHeartbeats: number;
   heartbeatAt: Instant;
   /** The time of an extra round for a follower that has no lease. */

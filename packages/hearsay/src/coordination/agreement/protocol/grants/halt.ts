@@ -108,7 +108,7 @@ export function haltOf(
     const awaitsDisk = voters.some(
       (one) => !isSeen(one) && one.process?.hasDisk === true && cluster.hasExited(one),
     );
-    const hints = areRunning ? [OPEN] : awaitsDisk ? [ON_DISK] : [];
+    const hints = areRunning ? [OPEN, SLOW] : awaitsDisk ? [ON_DISK] : [];
     return { why: whyOf(rule), words, cure: [...hints, REMOVE].join(". "), missing };
   }
   if (awaited !== undefined && awaited.length > 0) {
@@ -159,7 +159,12 @@ export function haltOf(
   const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
   if (ring.committed === undefined) {
     const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
-    return { why: "notAgreed", words, cure: `${CONNECT}. ${OPEN}`, missing };
+    return {
+      why: "notAgreed",
+      words,
+      cure: `${CONNECT}. ${OPEN}${isLeased(rule) ? `. ${SLOW}` : ""}`,
+      missing,
+    };
   }
   const lack = isLeased(rule) ? "the lease of this node has expired" : "this node has no leader";
   return { why: "noLease", words: `${lack}${waits}`, cure: `${CONNECT}. ${SLOW}`, missing };

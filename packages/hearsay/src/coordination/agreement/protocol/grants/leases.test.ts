@@ -34,7 +34,7 @@ test.for([
   step.sent();
   // The round has begun before these stamps, so it cannot confirm them.
   step.follower("b").latest = { stamp: 99, at: step.at(200).now };
-  step.follower("c").offer = { stamp: 99, at: step.now, round: 2 };
+  step.follower("c").offers.splice(0, 1, { stamp: 99, at: step.now, round: 2 });
   for (const name of names) {
     expect(step.sent()).toEqual([]);
     step.follower(name).round = 1;
@@ -47,6 +47,20 @@ test.for([
   expect(leaseEndOf(lead, 12)).toBe(6100);
   lead.inheritedEndAt = 7000 as Instant;
   expect(leaseEndOf(lead, 12)).toBe(7000);
+});
+
+test("each of several overlapping rounds renews the lease", () => {
+  const step = new LedRing();
+  for (const ms of [0, 500, 1000]) {
+    step.follower("b").latest = { stamp: ms, at: step.at(ms).now };
+    sendHeartbeats(step, step.lead);
+  }
+  const ends = [1, 2, 3].map((round) => {
+    for (const name of "ab") step.follower(name).round = round;
+    countRound(step, step.lead, round);
+    return leaseEndOf(step.lead, 12);
+  });
+  expect(ends).toEqual([6000, 6500, 7000]);
 });
 
 test("a leader must resign after four heartbeats without a quorum", () => {

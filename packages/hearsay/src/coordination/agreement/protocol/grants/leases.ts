@@ -43,10 +43,19 @@ export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | 
   state.extraRoundAt = NEVER;
   const round = ++state.round;
   for (const follower of lead.followers.values()) {
-    follower.offer ??= { ...follower.latest, round };
+    offerLease(step, follower, round);
     sendHeartbeat(step, lead, follower);
   }
   return "continue";
+}
+
+/**
+ * Lets a round confirm the follower's latest timestamp. Rounds overlap if a round trip exceeds the
+ * heartbeat interval, and each of them must renew the lease.
+ */
+function offerLease({ now, timing }: RingStep, { offers, latest }: Follower, round: number): void {
+  while (offers[0] !== undefined && offers[0].at + timing.graceMs <= now) offers.shift();
+  if (offers.at(-1)?.stamp !== latest.stamp) offers.push({ ...latest, round });
 }
 
 /** Schedules an extra round if a follower's lease could expire before the next regular round. */
@@ -80,10 +89,10 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
   if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
   state.leasedRound = Math.max(lead.leasedRound, round);
   for (const follower of lead.followers.values()) {
-    const { offer } = follower;
-    if (offer === undefined || offer.round > round) continue;
+    const confirmed = follower.offers.findLastIndex((one) => one.round <= round) + 1;
+    const offer = follower.offers.splice(0, confirmed).at(-1);
+    if (offer === undefined) continue;
     const isUrgent = isLeaseShort(step, lead, follower);
-    follower.offer = undefined;
     follower.granted = offer.stamp;
     state.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
     if (isUrgent && follower.missedHeartbeats <= 1) sendHeartbeat(step, lead, follower);

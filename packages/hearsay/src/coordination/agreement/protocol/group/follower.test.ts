@@ -44,7 +44,7 @@ test("a node stores a new leader's term, and registers with its claims, floors a
   onAnnounce(step.at(100), "b", step.announcement({ memoryMs: 40 }));
   expect(step.ring).toMatchObject({
     term: 2,
-    campaignAt: 1600,
+    campaignAt: 1700,
     memory: { since: 60 },
     outbox: [{ count: 1 }],
   });

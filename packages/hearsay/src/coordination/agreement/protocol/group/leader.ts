@@ -174,7 +174,7 @@ function registerFollower(
     round: 0,
     missedHeartbeats: 0,
     latest: { stamp, at: now },
-    offer: undefined,
+    offers: [],
     granted: undefined,
     readStamp: -Infinity,
     claims: new ClaimTable(),

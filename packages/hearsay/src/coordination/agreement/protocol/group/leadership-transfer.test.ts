@@ -62,22 +62,26 @@ test("a degraded node ranks behind the healthy candidates", () => {
 });
 
 test.for([
-  ["a", "leaderless"],
-  ["b", "candidate"],
-] as const)("if %s is degraded, b's pre-vote leaves a %s", ([name, type]) => {
-  const step = degraded(name);
-  step.ring.role = { type: "candidate", election: step.election({}) };
-  const { position } = step.replicated;
-  onVoteRequest(step, "b", {
-    type: "canvass",
-    ring: "r",
-    term: 0,
-    attempt: 1,
-    rule: "majority",
-    position,
-  });
-  expect(step.ring.role.type).toBe(type);
-});
+  ["a", 0, "leaderless"],
+  ["b", 0, "candidate"],
+  ["a", 1, "candidate"],
+] as const)(
+  "if %s is degraded and a asks for term %i, b's pre-vote leaves a %s",
+  ([name, term, type]) => {
+    const step = degraded(name);
+    step.ring.role = { type: "candidate", election: { ...step.election({}), term } };
+    const { position } = step.replicated;
+    onVoteRequest(step, "b", {
+      type: "canvass",
+      ring: "r",
+      term: 0,
+      attempt: 1,
+      rule: "majority",
+      position,
+    });
+    expect(step.ring.role.type).toBe(type);
+  },
+);
 
 test("without a policy, a follower has a timer only while its leader is degraded", () => {
   const step = degraded("b", "all").following("b");

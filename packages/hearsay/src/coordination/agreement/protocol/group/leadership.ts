@@ -209,7 +209,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   const { ring, now } = step;
   const { members, predecessor } = start;
   const near = new Set(ring.role.election?.asked);
-  const lead = newLead(now, start, ring.floor, isLeased(ring.rule));
+  const lead = newLead(step, start);
   const state = lead as Owning<PublicationState>;
   becomeLeader(ring, lead);
   const replicated = ring.replicated ?? emptyReplicatedState();
@@ -347,12 +347,18 @@ export function witnessesOf({ ring }: RingStep): Witnesses {
   };
 }
 
-function newLead(
-  now: Instant,
-  { leasesEndAt: inheritedEndAt, grantsAt = now }: TermStart,
-  floor: number,
-  hasHeartbeats: boolean,
-): LeaderState {
+/**
+ * Returns the number of heartbeats that a new leader allows in addition for its first round. That
+ * round takes two round trips, because the followers register first. The vote took one.
+ */
+function openingHeartbeats({ ring, now, timing }: RingStep): number {
+  const voteMs = now - (ring.role.election?.startedAt ?? now);
+  return Math.floor(Math.min(2 * voteMs, timing.leaseMs / 2) / timing.heartbeatMs);
+}
+
+function newLead(step: RingStep, start: TermStart): LeaderState {
+  const { ring, now } = step;
+  const { leasesEndAt: inheritedEndAt, grantsAt = now } = start;
   return {
     electedAt: now,
     followers: new Map(),
@@ -365,7 +371,7 @@ function newLead(
     reviewAt: now,
     witnesses: NO_WITNESSES,
     hasTries: false,
-    floor,
+    floor: ring.floor,
     strangersFloor: 0,
     reweighedIn: new Map(),
     evictions: new Map(),
@@ -383,8 +389,8 @@ function newLead(
     confirmedRound: 0,
     leasedRound: 0,
     heartbeats: 0,
-    unconfirmedHeartbeats: 0,
-    heartbeatAt: hasHeartbeats ? now : NEVER,
+    unconfirmedHeartbeats: 0 - openingHeartbeats(step),
+    heartbeatAt: isLeased(ring.rule) ? now : NEVER,
     extraRoundAt: NEVER,
     readHeartbeats: 0,
     promisesEndAt: now,

@@ -63,7 +63,10 @@ export function becomeFollower(step: RingStep, leader: string): void {
   const state: RoleState = ring;
   becomeLeaderless(step);
   state.role = { type: "follower", leader };
-  setElectionTimer(ring, isLeased(ring.rule) ? later(now, timing.silenceMs) : NEVER);
+  // The first heartbeat comes a round trip after the announcement, so a slow election extends the
+  // wait for it.
+  const waitMs = Math.min(timing.silenceMs + now - ring.leaderlessSince, timing.leaseMs / 2);
+  setElectionTimer(ring, isLeased(ring.rule) ? later(now, waitMs) : NEVER);
   watchDegradedLeader(step);
 }
 

@@ -112,7 +112,7 @@ export class LedRing implements RingStep {
       round: 0,
       missedHeartbeats: 0,
       latest: { stamp: 0, at: START },
-      offer: undefined,
+      offers: [],
       granted: undefined,
       readStamp: -Infinity,
       claims: new ClaimTable(),
