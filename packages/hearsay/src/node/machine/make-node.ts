@@ -190,6 +190,7 @@ export function makeNode(
     // close to that.
     seniorityMs: (member) =>
       SECOND_MS * (epoch - (membership.member(member)?.incarnation ?? epoch)),
+    hasHandOver: (map, from) => antiEntropy?.hasHandOver(map, from) === true,
   });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));

@@ -152,3 +152,33 @@ test.for([0, -1])(
     });
   },
 );
+
+test.for([0, 3000, 12_000])(
+  "a member that opens a map while its last leader closes, and is then blocked for %i ms, counts on",
+  async (blockedMs) => {
+    for (const offsetMs of [-12, -4, 4, 12, 20]) {
+      const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: 5 } });
+      await cluster.run(async () => {
+        await cluster.form(["a", "b"], { discovery: "auto", maps: { snapshots: "data" } });
+        await invoices(cluster.node("a")).add("next", 5);
+        await cluster.sleep("12s");
+        const restart = async (): Promise<void> => {
+          await cluster.sleep(100);
+          await cluster.node("a").close();
+          await cluster.sleep("15s");
+          await cluster.restart("a");
+          invoices(cluster.node("a"));
+        };
+        const count = async (): Promise<number> => {
+          await cluster.sleep(100 + offsetMs);
+          const next = invoices(cluster.node("b")).add("next", 1, { timeoutMs: 60_000 });
+          if (blockedMs > 0) cluster.pause("b", blockedMs);
+          return next;
+        };
+        const [next] = await Promise.all([count(), restart()]);
+        expect({ offsetMs, next }).toEqual({ offsetMs, next: 6 });
+      });
+      await cluster.close();
+    }
+  },
+);

@@ -31,7 +31,7 @@ import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { isOnlyDormant } from "./dormant-peers.ts";
 import { isTooEarly, lostSeedObstacle, missingCallers, seedObstacle } from "./seed-check.ts";
-import { namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
+import { lastKeepers, namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
   /**
@@ -98,10 +98,15 @@ export function decideRecovery(
   if (replicated !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
   if (!election.isWide) return { row: "not all asked" };
   const answers = [...election.answers.values()];
-  const states = answers.flatMap(({ offline }) => (offline?.rule === String(rule) ? offline : []));
+  const states = answers
+    .flatMap(({ offline }) => (offline?.rule === String(rule) ? offline : []))
+    .filter(({ name }) => !facts.cluster.isSuccessorOf(ring.name, name));
   const copies = answers.flatMap(({ copy }) => copy ?? []);
   const { predecessor, successors } = currentCopy(statePositionOf(ring), copies, states);
-  const awaited = successors.filter((name) => mayShowState(facts, election, name));
+  const keepers = predecessor === undefined ? lastKeepers(facts) : [];
+  const awaited = [...new Set([...successors, ...keepers])].filter((name) =>
+    mayShowState(facts, election, name),
+  );
   if (awaited.length > 0) return wait("outdated copies", awaited);
   const decision = restart(facts, election, votes, lostSuccessors(election, successors));
   return decision.result ? { ...decision, result: { ...decision.result, predecessor } } : decision;

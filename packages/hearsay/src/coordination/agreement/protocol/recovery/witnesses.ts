@@ -50,3 +50,16 @@ export function witnessProcesses(
   );
   return ids.includes("") ? [] : [...new Set(ids)];
 }
+
+/**
+ * Returns the witnesses with disks if all witnesses have left, although no end of the ring was
+ * announced to this node. It has then missed that end, and the position of the last state.
+ */
+export function lastKeepers({ ring, cluster }: RingFacts): string[] {
+  const hint = cluster.hintOf(ring.name);
+  if (!ring.disk.keepsState || ring.replicated !== undefined) return [];
+  if (hint?.rule !== String(ring.rule)) return [];
+  const { witnesses, processes } = hint;
+  if (!witnesses.every((name) => cluster.hasEnded(name))) return [];
+  return witnesses.filter((name, i) => processes[i] === "" && !cluster.isDismissed(name));
+}
