@@ -87,6 +87,82 @@ test("a restart of the only seed runs neither the job nor a tick twice", async (
   expect([work.runners.size, work.overlaps, new Set(work.ticks)]).toEqual([1, 0, new Set([1])]);
 });
 
+test.each([
+  { forMs: 90_000, later: [] },
+  { forMs: 0, later: ["x", "y"] },
+])(
+  "a minority with the only seed starts no second ring: after $forMs ms, new instances $later",
+  async ({ forMs, later }) => {
+    const work = new Work();
+    const { cluster } = work;
+    await cluster.form(NAMES, { seeds: ["a"] });
+    await cluster.sleep("10s");
+    cluster.partition(["a"], ["b", "c"]);
+    await cluster.sleep(forMs);
+    const starts = later.map((name) => cluster.launch({ name, seeds: ["a"] }));
+    cluster.partition(["a", ...later], ["b", "c"]);
+    await Promise.all(starts);
+    await cluster.sleep("15s");
+    for (const node of cluster.nodes) work.program(node);
+    await work.tickFor(15);
+    expect([...work.runners]).toEqual([expect.toBeOneOf(["b", "c"])]);
+    cluster.repair();
+    await work.tickFor(30);
+    expect([work.overlaps, new Set(work.ticks)]).toEqual([0, new Set([1])]);
+  },
+);
+
+test("a seed that has lost the majority for good names it, and starts a job after forceLeave", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  const [seed] = await cluster.form(NAMES, { seeds: ["a"] });
+  await cluster.sleep("10s");
+  cluster.links.isolate(["b", "c"]);
+  await cluster.sleep("90s");
+  work.program(seed!);
+  await cluster.sleep("40s");
+  expect(work.troubles.find(({ code }) => code === "ERR_HALTED")?.message).toMatch(
+    /b, c were declared dead.*forceLeave/u,
+  );
+  await cluster.run(() => seed!.forceLeave("b"));
+  await cluster.until(() => work.runners.has("a"), { within: "5s" });
+});
+
+test("the first tick of an open ring does not wait for the lost host of the only seed", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  await cluster.form(NAMES, { seeds: ["a"] }, (node) => void node.ring("cron"));
+  await cluster.sleep("10s");
+  cluster.links.isolate(["a"]);
+  await cluster.sleep("70s");
+  expect(await cluster.run(() => cluster.node("b").ring("cron").once("first"))).toBe(true);
+});
+
+test.each([
+  ["a second seed is on the other side", ["a", "c"], "a", "cde", "before"],
+  ["a member on its side knows the voters", ["a"], "ab", "c", "before"],
+  ["a member on its side has lost the majority", ["a"], "ab", "cde", "after"],
+])(
+  "a seed that restarts in a partition starts no second ring if %s",
+  async (_, seeds, near, far, use) => {
+    const work = new Work();
+    const { cluster } = work;
+    const [side, workers] = [Array.from(near), Array.from(far)];
+    const start = (): void => workers.forEach((name) => work.program(cluster.node(name)));
+    await cluster.form([...side, ...workers], { seeds });
+    if (use === "before") start();
+    await cluster.sleep("10s");
+    cluster.partition(side, workers);
+    await cluster.sleep("30s");
+    if (use === "after") start();
+    await cluster.kill("a");
+    await cluster.sleep("20s");
+    work.program(await cluster.restart("a"));
+    await cluster.sleep("20s");
+    expect([work.overlaps, [...work.runners]]).toEqual([0, [expect.toBeOneOf(workers)]]);
+  },
+);
+
 test("the first instance runs its job if its seeds refuse connections, but not if they are silent", async () => {
   for (const areSilent of [false, true]) {
     const work = new Work();

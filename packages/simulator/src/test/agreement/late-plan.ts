@@ -103,23 +103,15 @@ function openAfterRollout({ planned, rng }: Scene): string[] {
   return lines;
 }
 
-/**
- * Returns the smaller and the larger side. Without a policy, a majority does not wait for its lost
- * seeds, so the manual excludes a second ring only if that side has a seed.
- */
+/** Returns the smaller and the larger side. The smaller side often has all the seeds. */
 function sidesOf(scene: Scene, hidden: readonly string[]): [string[], string[]] {
   const { planned, rng, setup } = scene;
   const { all } = planned;
-  const seeds = new Set(all.slice(0, setup.start?.count));
   const candidates = all.filter((name) => !hidden.includes(name));
-  for (;;) {
-    const size = rng.below(4) === 0 ? 1 : all.length >> 1;
-    const small = draw(scene, candidates, size);
-    const large = all.filter((name) => !small.includes(name));
-    const named = small.length + 1 < large.length ? [large] : [small, large];
-    if (setup.policy !== "default") return [small, large];
-    if (named.every((side) => side.some((name) => seeds.has(name)))) return [small, large];
-  }
+  const size = rng.below(4) === 0 ? 1 : all.length >> 1;
+  const hasSeeds = setup.start !== undefined && setup.policy === "default" && rng.below(2) === 0;
+  const small = hasSeeds ? candidates.slice(0, size) : draw(scene, candidates, size);
+  return [small, all.filter((name) => !small.includes(name))];
 }
 
 function draw({ rng }: Scene, names: readonly string[], count: number): string[] {

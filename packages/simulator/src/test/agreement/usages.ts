@@ -38,12 +38,15 @@ export function usageSetupOf(seed: number, range: readonly [number, number]): Se
 
   const rng = new Sfc32(seed, STREAM);
   const { start: _, ...base } = startSetupOf(seed, range);
-  const setup: Setup = { ...base, policy: "majority", ...(rng.below(4) === 0 && DEFAULT) };
+  const isDefault = rng.below(4) < (usage === "partition" ? 2 : 1);
+  const setup: Setup = { ...base, policy: "majority", ...(isDefault && DEFAULT) };
   if (usage === "join") {
     const by = pickOne(["join", "joinSeed"] as const, rng);
     return { ...setup, start: { by, count: 1, retired: 0 } };
   }
-  const start = { by: "seeds", count: 2 + rng.below(2), retired: 0 } as const;
+  // With fewer seeds, a minority can have them all.
+  const fewest = setup.policy === "default" && usage === "partition" ? 1 : 2;
+  const start = { by: "seeds", count: fewest + rng.below(2), retired: 0 } as const;
   const hasList = rng.below(4) === 0;
   if (usage === "restart" && rng.below(3) === 0) {
     return { ...setup, late: "rollout", hasList: rng.below(2) === 0, hasMap: false };

@@ -20,6 +20,11 @@ export class LostSeeds {
     keepRecent(this.joinedAt, name, now);
   }
 
+  /** Returns the time when this node last met a member, or `-Infinity` if that is not known. */
+  metAt(name: string): number {
+    return this.joinedAt.get(name) ?? -Infinity;
+  }
+
   /**
    * Records the electorate of a seed that was declared dead. That verdict takes some seconds, so
    * the newest members may have joined during the partition, unless this node met them together
@@ -27,9 +32,8 @@ export class LostSeeds {
    * @param members the members that are alive, or have failed recently
    */
   onLoss(seed: string, members: readonly string[], now: Instant): void {
-    const metAt = this.joinedAt.get(seed) ?? -Infinity;
-    const cutoff = Math.max(now - CONVERGENCE_MS, metAt + SECOND_MS);
-    const known = members.filter((name) => (this.joinedAt.get(name) ?? -Infinity) <= cutoff);
+    const cutoff = Math.max(now - CONVERGENCE_MS, this.metAt(seed) + SECOND_MS);
+    const known = members.filter((name) => this.metAt(name) <= cutoff);
     keepRecent(this.electorates, seed, known.toSorted());
   }
 }

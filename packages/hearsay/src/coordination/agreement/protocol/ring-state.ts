@@ -37,7 +37,7 @@ export type ListObstacle =
   | {
       readonly type: "unanswered" | "silentSeeds";
       readonly addresses: readonly Address[];
-      /** The names of the lost seeds that cause the obstacle. See `lost-seeds.ts`. */
+      /** The lost members that cause the obstacle. See `lost-seeds.ts` and `lost-majority.ts`. */
       readonly lost?: readonly string[];
     };
 

@@ -153,6 +153,8 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly announcedIn?: HistoryTerm | undefined;
   /** The lost seeds whose side may be the majority. See `lost-seeds.ts`. */
   readonly lostSeeds?: readonly string[] | undefined;
+  /** The silent members that were the majority of the cluster. See `lost-majority.ts`. */
+  readonly lostMajority?: readonly string[] | undefined;
 }
 
 /** Says that the sender has the ring open, and knows of no leader. See `dormant-peers.ts`. */
@@ -582,9 +584,10 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
       offline: optional(record<OfflineState>({ name, rule, position })),
       announcedIn: optional(record<HistoryTerm>({ historyId: count, term: count })),
       lostSeeds: optional(names),
+      lostMajority: optional(names),
     },
     undefined,
-    2,
+    3,
   ),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,

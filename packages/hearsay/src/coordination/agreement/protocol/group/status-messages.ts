@@ -11,7 +11,7 @@ import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "../grants/
 import { NO_WITNESSES } from "../wire.ts";
 import type { Notice, RingStatus } from "../wire.ts";
 import { keepsState, storedCopyOf } from "../recovery/kept-states.ts";
-import { reportedLostSeeds } from "../recovery/seed-check.ts";
+import { reportedLosses } from "../recovery/seed-check.ts";
 import { knownWitnesses } from "../recovery/witnesses.ts";
 
 /**
@@ -48,7 +48,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     floor: reportedFloor(step),
     copy: ring.successors && ring.replicated && storedCopyOf(ring.replicated, ring.successors),
     offline: attempt > 0 ? cluster.offlineStates.get(ring.name) : undefined,
-    lostSeeds: attempt > 0 ? reportedLostSeeds(step, String(ring.rule)) : undefined,
+    ...(attempt > 0 && reportedLosses(step, String(ring.rule))),
   });
 }
 

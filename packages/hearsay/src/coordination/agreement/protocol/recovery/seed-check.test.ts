@@ -6,6 +6,7 @@ import { placeholderOf } from "../replicated-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import {
+  callsForLostMembers,
   callsSeeds,
   isTooEarly,
   lostSeedObstacle,
@@ -230,6 +231,79 @@ test.for([false, true])(
     expect(lostSeedsOf(step, "abd")).toEqual(drops ? undefined : ["c"]);
   },
 );
+
+/** `a` and `b` lose `c`, `d` and `e`, none of which is a seed. */
+function afterLostMajority(seed = "1", arrange?: (step: LedRing) => unknown): LedRing {
+  const step = withSeeds(new LedRing("majority", "abcde").withoutState(), seed);
+  step.ring.dropsUnlisted = true;
+  arrange?.(step.at(50_000));
+  step.at(60_000);
+  for (const name of "cde") {
+    step.down(name);
+    step.cluster.noteLoss(name, "a", step.now);
+  }
+  return step.at(600_000);
+}
+
+test.for<RingCase>([
+  ["a member returns", (step) => step.register("c")],
+  ["a member has exited", (step) => step.exit("c")],
+  ["a member was removed", (step) => step.cluster.dismiss("c", step.now)],
+  ["the policy makes the other side wait", ({ ring }) => (ring.dropsUnlisted = false)],
+])("a minority with all seeds waits for the lost majority until %s", ([, arrange]) => {
+  const step = afterLostMajority();
+  expect(lostSeedsOf(step, "ab")).toEqual(["c", "d", "e"]);
+  arrange(step);
+  expect(lostSeedsOf(step, "ab")).toBeUndefined();
+});
+
+test("members that joined shortly before the loss do not outnumber the lost majority", () => {
+  const step = afterLostMajority("1", ({ cluster, now }) => {
+    for (const [i, name] of ["f", "g"].entries())
+      cluster.handle({ type: "peerUp", peer: 6 + i } as NodeSignal, name, now);
+  });
+  expect(lostSeedsOf(step, "abfg")).toEqual(["c", "d", "e"]);
+});
+
+test("members that fail more than a minute apart are no lost majority", () => {
+  const step = withSeeds(new LedRing("majority", "abcde").withoutState(), "1");
+  for (const [i, name] of ["c", "d", "e"].entries()) {
+    step.at(61_000 * (i + 1)).down(name);
+    step.cluster.noteLoss(name, "a", step.now);
+  }
+  expect(step.cluster.lostMajority).toEqual([]);
+});
+
+test.for<[number, boolean]>([
+  [2000, true],
+  [60_000, false],
+])(
+  "after it meets a seed with an uptime of %i ms, a minority waits and calls: %s",
+  ([ms, waits]) => {
+    const step = afterLostMajority("2");
+    step.cluster.noteJoin("b", () => ms);
+    expect([lostSeedsOf(step, "ab") !== undefined, callsForLostMembers(step)]).toEqual([
+      waits,
+      waits,
+    ]);
+  },
+);
+
+test("a member without the ring calls the seeds if all its witnesses have failed", () => {
+  const step = withSeeds(new LedRing().withoutState(), "9");
+  step.cluster.onAnnouncement("b", { ...step.announcement(), witnesses: ["b", "c"] });
+  step.down("b");
+  expect(callsForLostMembers(step)).toBe(false);
+  step.down("c");
+  expect(callsForLostMembers(step)).toBe(true);
+});
+
+test("a member that does not vote calls the seeds if the voters are unreachable", () => {
+  const step = withSeeds(new LedRing("majority", "bca").following("b"), "9");
+  const { members } = step.replicated;
+  step.replicated.members = members.with(2, { ...members[2]!, isVoter: false });
+  expect([callsSeeds(step), callsSeeds(step.leaderless())]).toEqual([false, true]);
+});
 
 test("a candidate waits for the lost seeds that an answer names", () => {
   const step = withSeeds(new LedRing().withoutState(), "2", "9");

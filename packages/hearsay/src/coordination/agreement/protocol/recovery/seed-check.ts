@@ -15,6 +15,7 @@ import type {
   NodeFacts,
   RingFacts,
 } from "../ring-state.ts";
+import type { RingStatus } from "../wire.ts";
 
 /**
  * The number of voters that call the seeds in addition to the leader. The number is fixed, so the
@@ -25,7 +26,8 @@ const CALLERS = 3;
 /**
  * Whether this node calls the seeds for a ring. The leader calls because it is known to be running,
  * and the oldest voters call because a ring can lack a leader. Voters that are seeds come last,
- * since they are the nodes that must be found. A node whose bootstrap is blocked by silent seeds
+ * since they are the nodes that must be found. Without a leader, the other members fill in for
+ * missing voters. A node whose bootstrap is blocked by silent seeds
  * or by another member's disk also calls, so that it notices when they return.
  */
 export function callsSeeds({ ring, cluster }: RingFacts): boolean {
@@ -33,17 +35,32 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   if (ring.role.lead !== undefined || ring.obstacle?.type === "silentSeeds") return true;
   if (ring.replicated === undefined && cluster.offlineStates.has(ring.name)) return true;
   const others: ViewMember[] = [];
+  const nonVoters: ViewMember[] = [];
   const seeds: ViewMember[] = [];
+  const hasLeader = ring.role.leader !== undefined;
   for (const member of ring.replicated?.members ?? []) {
     const isSelf = member.run === ring.run;
-    if (!member.isVoter || isPlaceholder(member) || cluster.isGone(member.name)) continue;
+    if (!member.isVoter && hasLeader) continue;
+    if (isPlaceholder(member) || cluster.isGone(member.name)) continue;
     // A voter behind a partition cannot call a seed that restarts on this side.
-    if (ring.role.leader === undefined && ring.unanswered.has(member.name)) continue;
+    if (!hasLeader && ring.unanswered.has(member.name)) continue;
     const address = isSelf ? cluster.address : cluster.addressOf(member.name);
-    (cluster.seeds.has(address) ? seeds : others).push(member);
+    (cluster.seeds.has(address) ? seeds : member.isVoter ? others : nonVoters).push(member);
     if (others.length === CALLERS) break;
   }
-  return [...others, ...seeds].slice(0, CALLERS).some(({ run }) => run === ring.run);
+  return [...others, ...nonVoters, ...seeds].slice(0, CALLERS).some(({ run }) => run === ring.run);
+}
+
+/**
+ * Whether this node calls the seeds although it may have no ring open. A seed that restarts on this
+ * side of a partition can learn only from such a member that a ring may run on the other side.
+ */
+export function callsForLostMembers({ cluster, self }: NodeFacts): boolean {
+  if (cluster.seeds.has(cluster.address)) return false;
+  if (!cluster.lacksCallers && cluster.lostMajority.length === 0) return false;
+  const goesFirst = (name: string): boolean =>
+    name < self && !cluster.seeds.has(cluster.addressOf(name));
+  return cluster.participants.filter(goesFirst).length < CALLERS;
 }
 
 /**
@@ -93,8 +110,12 @@ export function seedObstacle(
 }
 
 /**
- * Blocks a bootstrap if the side of a lost seed may bootstrap the ring too, according to this node
- * or to a member that has answered.
+ * Blocks a bootstrap if lost members may bootstrap the ring too, according to this node or to a
+ * member that has answered.
+ *
+ * If one side has all running seeds and the other side has the majority, one of them must wait.
+ * Under `"listed-majority"` the minority waits, so that jobs outlive the host of the only seed.
+ * Otherwise the side without a seed waits, which is safe even if the other side forgets it.
  */
 export function lostSeedObstacle(
   { ring, cluster }: CandidateFacts,
@@ -103,12 +124,13 @@ export function lostSeedObstacle(
   if (typeof ring.rule === "number") return undefined;
   const isPresent = (name: string): boolean =>
     answers.has(name) || (cluster.live.has(name) && !cluster.participates(name));
-  // A side that has all running seeds loses no seed, so it stops counting this side after a minute.
-  // `"listed-majority"` accepts that risk, so that jobs outlive the host of the only seed.
   const needsSeed = !ring.dropsUnlisted && !cluster.hasLiveSeed;
   const own = needsSeed ? cluster.lostSeeds : cluster.outvotingSeeds(ring.rule, isPresent);
   const reported = [...answers.values()].flatMap(({ lostSeeds = [] }) => lostSeeds);
-  const lost = [...new Set([...own, ...reported])].filter(
+  const majority = ring.dropsUnlisted
+    ? [cluster, ...answers.values()].flatMap(({ lostMajority = [] }) => lostMajority)
+    : [];
+  const lost = [...new Set([...own, ...reported, ...majority])].filter(
     (name) => !answers.has(name) && !cluster.isDismissed(name),
   );
   return lost.length > 0
@@ -116,13 +138,17 @@ export function lostSeedObstacle(
     : undefined;
 }
 
-/** Returns the `lostSeeds` for a status, from which a candidate that joined later learns of them. */
-export function reportedLostSeeds(
+/** Returns the fields of a status from which a candidate that joined later learns of lost members. */
+export function reportedLosses(
   { cluster, self }: NodeFacts,
   rule: string,
-): string[] | undefined {
-  const lost = cluster.outvotingSeeds(rule, (name) => name === self || cluster.live.has(name));
-  return lost.length > 0 ? lost : undefined;
+): Pick<RingStatus, "lostSeeds" | "lostMajority"> {
+  const seeds = cluster.outvotingSeeds(rule, (name) => name === self || cluster.live.has(name));
+  const { lostMajority } = cluster;
+  return {
+    lostSeeds: seeds.length > 0 ? seeds : undefined,
+    lostMajority: lostMajority.length > 0 ? lostMajority : undefined,
+  };
 }
 
 function hasEstablishedAnswer({ answers }: Election): boolean {

@@ -1,0 +1,48 @@
+/**
+ * The members that failed together although they were the majority of the cluster. A side of a
+ * partition that has all running seeds loses no seed, so only this record shows it that the other
+ * side may bootstrap a ring.
+ * @see docs/protocols/recovery.md#a-lost-majority
+ * @module
+ */
+import { LazySet } from "../../../core/kernel/index.ts";
+import { isQuorum } from "./quorums.ts";
+
+/** What this node knows of a failed member now. */
+export type Fate = "silent" | "stopped" | "dismissed";
+
+export class LostMajority {
+  /** The members that the cluster had before the loss, in the order of their names. */
+  private electorate: readonly string[] = [];
+  /** The members of the electorate that have failed, and have not returned. */
+  private failed: Set<string> = new LazySet();
+
+  /** Returns the silent members, if they are still a majority of the electorate. */
+  names(fateOf: (name: string) => Fate): string[] {
+    if (this.failed.size === 0) return [];
+    const counted = this.electorate.filter(
+      (name) => !this.failed.has(name) || fateOf(name) !== "dismissed",
+    );
+    const isAway = counted.map((name) => this.failed.has(name) && fateOf(name) === "silent");
+    return isQuorum("majority", isAway) ? counted.filter((_, i) => isAway[i]) : [];
+  }
+
+  begin(electorate: readonly string[], failed: readonly string[]): void {
+    this.electorate = electorate.toSorted();
+    this.failed = new Set(failed);
+  }
+
+  forget(): void {
+    this.electorate = [];
+    this.failed.clear();
+  }
+
+  /** Adds a member whose verdict has come after the majority's. */
+  onLoss(name: string): void {
+    if (this.electorate.includes(name)) this.failed.add(name);
+  }
+
+  onJoin(name: string): void {
+    this.failed.delete(name);
+  }
+}
