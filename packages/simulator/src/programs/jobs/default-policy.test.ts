@@ -75,6 +75,17 @@ test.each([
   },
 );
 
+test("in a partition of 16 instances, the majority runs the first tick", async () => {
+  const { cluster } = new Work();
+  const names = Array.from("abcdefghijklmnop");
+  await cluster.form(names, { discovery: "auto" }, (node) => void node.ring("cron"));
+  await cluster.sleep("5s");
+  cluster.partition(names.slice(0, 3), names.slice(3));
+  const first = names.map((name) => cluster.node(name).ring("cron").once("first"));
+  const results = await cluster.run(() => Promise.all(first));
+  expect(names.filter((_, i) => results[i])).toEqual([expect.toBeOneOf(names.slice(3))]);
+});
+
 test("a restart of the only seed runs neither the job nor a tick twice", async () => {
   const work = new Work();
   const { cluster } = work;

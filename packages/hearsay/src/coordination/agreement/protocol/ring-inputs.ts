@@ -43,7 +43,7 @@ import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own
 import { promiseDeadline, reviewPromise } from "./grants/read-lease.ts";
 import { wantReadLease } from "./grants/leases.ts";
 import { inheritEnded, watchExistingRing } from "./grants/tick-memory.ts";
-import { onRoster, resendRoster, sendRoster } from "./recovery/dormant-peers.ts";
+import { noteElectorate, onRoster, resendRoster, sendRoster } from "./recovery/dormant-peers.ts";
 import { isOnlyRestored, keepsState } from "./recovery/kept-states.ts";
 import { noteStateOf } from "./recovery/later-state.ts";
 import { mayKeepState } from "./ring-state.ts";
@@ -54,7 +54,10 @@ import { markDue } from "./consensus/leader-schedule.ts";
 export function deadlineOf(ring: RingState): Instant {
   const { campaignAt, leaseUntil = NEVER } = ring;
   const { lead } = ring.role;
-  const own = earlier(earlier(campaignAt, leaseUntil), promiseDeadline(ring));
+  const own = earlier(
+    earlier(campaignAt, leaseUntil),
+    earlier(promiseDeadline(ring), ring.rosters.dueAt),
+  );
   return lead === undefined
     ? own
     : earlier(own, earlier(lead.reviewAt, earlier(lead.heartbeatAt, lead.extraRoundAt)));
@@ -176,6 +179,7 @@ export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.role.election?.pending.delete(name);
   forgetContact(ring, name);
+  noteElectorate(step, name);
   noteStateOf(ring, name, NO_POSITION);
   for (const { name: member, process } of ring.replicated?.members ?? [])
     if (member === name && process !== undefined) step.inquire(name, process.id);
@@ -216,11 +220,11 @@ export function advance(step: RingStep): void {
     setLeft(ring, true);
     return;
   }
+  sendRoster(step);
   if (ring.disk.isFailing) {
     setElectionTimer(ring, NEVER);
     return;
   }
-  sendRoster(step);
   const result = countAnswers(step);
   if (result !== undefined) winElection(step, ring.role.election as Election, result);
   if (step.now >= ring.campaignAt) campaign(step);

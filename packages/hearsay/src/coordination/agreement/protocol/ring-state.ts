@@ -192,6 +192,10 @@ export interface RecoveryFindings {
 interface Rosters {
   readonly sent: Map<string, string>;
   readonly received: Map<string, readonly string[]>;
+  /** For each failed member whose roster was empty, the members that the cluster had at its loss. */
+  readonly electorates: Map<string, readonly string[]>;
+  /** When a node of a large cluster next sends its roster. */
+  dueAt: Instant;
 }
 
 /** Evidence of a recovery that took place without this node. Owner: `recovery/later-state.ts`. */
@@ -554,7 +558,12 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     obstacle: undefined,
     sighted: undefined,
     laterState: undefined,
-    rosters: { sent: new LazyMap(), received: new LazyMap() },
+    rosters: {
+      sent: new LazyMap(),
+      received: new LazyMap(),
+      electorates: new LazyMap(),
+      dueAt: NEVER,
+    },
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: {
       isUsed: command.hasDisk,

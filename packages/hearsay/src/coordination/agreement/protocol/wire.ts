@@ -159,7 +159,7 @@ export interface RingStatus extends OfTerm<"status"> {
 
 /** Says that the sender has the ring open, and knows of no leader. See `dormant-peers.ts`. */
 export interface DormantRing extends OfTerm<"dormant"> {
-  /** The sender and the listed members that it knows, in the order of their names. */
+  /** The sender and the listed members that it knows, sorted by name. Empty in a large cluster. */
   readonly roster: readonly string[];
   /** Whether the sender lacks the receiver's roster. */
   readonly wantsReply: boolean;

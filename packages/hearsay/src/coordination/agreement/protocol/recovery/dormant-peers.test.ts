@@ -3,10 +3,11 @@ import { countVotes } from "../consensus/vote-count.ts";
 import { onVoteRequest, onStatus } from "../group/candidate.ts";
 import { onAnnounce } from "../group/follower.ts";
 import { NO_POSITION } from "../replicated-state.ts";
-import { onMemberUp, onRingMessage } from "../ring-inputs.ts";
+import { onMemberLost, onMemberUp, onRingMessage } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { sendRoster } from "./dormant-peers.ts";
+import { bootstrapObstacle } from "./discovery-check.ts";
+import { isOnlyDormant, sendRoster } from "./dormant-peers.ts";
 import { decideRecovery } from "./recovery.ts";
 
 /** `a` has a dormant ring, and discovery lists all three members. */
@@ -57,6 +58,50 @@ test("a roster does not wake the ring, and gets a reply only if it asks for one"
   onMemberUp(step, "b");
   expect(rostersOf(step)).toMatchObject([{ to: "b" }]);
 });
+
+const MANY = "bcdefghijklmnopqrstu";
+
+/** `a` has a dormant ring in a cluster of 21 listed members. */
+function large(ring = "r"): LedRing {
+  const step = new LedRing("majority", `a${MANY}`).withoutState();
+  Object.assign(step.ring, { name: ring, isDormant: true, dropsUnlisted: true });
+  step.list(MANY);
+  return step;
+}
+
+test("in a large cluster, an empty roster goes once to five keepers, or from a keeper to all", () => {
+  const counts = Array.from("rstuvwxyz", (ring) => {
+    const step = large(ring);
+    expect(rostersOf(step)).toEqual([]);
+    const sent = rostersOf(step.at(step.ring.rosters.dueAt));
+    expect(sent[0]).toMatchObject({ roster: [] });
+    rostersOf(step);
+    expect(rostersOf(step.at(step.ring.rosters.dueAt))).toEqual([]);
+    return sent.length;
+  });
+  expect(new Set(counts)).toEqual(new Set([5, 20]));
+});
+
+test.for<[number, string, boolean]>([
+  [10, "", true],
+  [11, "", false],
+  [11, "abc", false],
+])(
+  "in a large cluster, %i of 21 members with the roster '%s' are outvoted: %s",
+  ([count, roster, starts]) => {
+    const step = large();
+    for (const name of MANY) hear(step, name, roster);
+    rostersOf(step);
+    rostersOf(step.at(step.ring.rosters.dueAt));
+    for (const name of MANY.slice(-count)) {
+      step.down(name);
+      onMemberLost(step, name);
+    }
+    const names = Array.from(`a${MANY.slice(0, -count)}`);
+    const election = step.election(Object.fromEntries(names.map((name) => [name, {}])));
+    expect(isOnlyDormant(step, election, bootstrapObstacle(step, election)!)).toBe(starts);
+  },
+);
 
 test.for<RingCase>([
   ["is awake", ({ ring }) => (ring.isDormant = false)],

@@ -30,7 +30,7 @@ type Writable<T> = { -readonly [Key in keyof T]: T[Key] };
 const START = 0 as Instant;
 const PEERS = { has: () => true, understands: () => true, addressOf: String } as unknown as Peers;
 const SETTINGS = { isEligible: true, weight: 1, isClosing: false };
-const idOf = (name: string): number => " abcdef".indexOf(name);
+const idOf = (name: string): number => " abcdefghijklmnopqrstu".indexOf(name);
 
 /** A row of a test table: a condition, and how to establish it. */
 export type RingCase = [condition: string, arrange: (step: LedRing) => unknown];
