@@ -133,7 +133,7 @@ test("a seed that has lost the majority for good names it, and starts a job afte
   work.program(seed!);
   await cluster.sleep("40s");
   expect(work.troubles.find(({ code }) => code === "ERR_HALTED")?.message).toMatch(
-    /b, c were declared dead.*forceLeave/u,
+    /b, c are unreachable.*forceLeave/u,
   );
   await cluster.run(() => seed!.forceLeave("b"));
   await cluster.until(() => work.runners.has("a"), { within: "5s" });

@@ -6,13 +6,19 @@
  * @see docs/protocols/recovery.md#lost-seeds
  * @module
  */
-import { CONVERGENCE_MS, LazyMap, SECOND_MS } from "../../../core/kernel/index.ts";
+import { LazyMap, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { keepRecent } from "./recent-entries.ts";
 
+interface Electorate {
+  /** All members, in the order of their names. */
+  readonly members: readonly string[];
+  /** The members that may have joined during the partition, which count only for the other side. */
+  readonly recent: readonly string[];
+}
+
 export class LostSeeds {
-  /** The electorate of each lost seed, in the order of the members' names. */
-  readonly electorates: Map<string, readonly string[]> = new LazyMap();
+  readonly electorates: Map<string, Electorate> = new LazyMap();
   private readonly joinedAt = new LazyMap<string, Instant>();
 
   onJoin(name: string, now: Instant): void {
@@ -26,14 +32,14 @@ export class LostSeeds {
   }
 
   /**
-   * Records the electorate of a seed that was declared dead. That verdict takes some seconds, so
-   * the newest members may have joined during the partition, unless this node met them together
-   * with the seed.
+   * Records the electorate of a seed that was declared dead. Members that this node met together
+   * with the seed have joined before the partition.
    * @param members the members that are alive, or have failed recently
+   * @param healthyAt a time before the partition
    */
-  onLoss(seed: string, members: readonly string[], now: Instant): void {
-    const cutoff = Math.max(now - CONVERGENCE_MS, this.metAt(seed) + SECOND_MS);
-    const known = members.filter((name) => this.metAt(name) <= cutoff);
-    keepRecent(this.electorates, seed, known.toSorted());
+  onLoss(seed: string, members: readonly string[], healthyAt: number): void {
+    const cutoff = Math.max(healthyAt, this.metAt(seed) + SECOND_MS);
+    const recent = members.filter((name) => this.metAt(name) > cutoff);
+    keepRecent(this.electorates, seed, { members: members.toSorted(), recent });
   }
 }

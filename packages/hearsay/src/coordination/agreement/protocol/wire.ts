@@ -155,6 +155,8 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly lostSeeds?: readonly string[] | undefined;
   /** The silent members that were the majority of the cluster. See `lost-majority.ts`. */
   readonly lostMajority?: readonly string[] | undefined;
+  /** The members that have recently become suspect or returned, which a candidate may not know. */
+  readonly suspects?: readonly string[] | undefined;
 }
 
 /** Says that the sender has the ring open, and knows of no leader. See `dormant-peers.ts`. */
@@ -585,9 +587,10 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
       announcedIn: optional(record<HistoryTerm>({ historyId: count, term: count })),
       lostSeeds: optional(names),
       lostMajority: optional(names),
+      suspects: optional(names),
     },
     undefined,
-    3,
+    4,
   ),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,

@@ -173,7 +173,7 @@ export function haltOf(
 function listHalt(obstacle: ListObstacle): Halt {
   const halt = { why: "notAgreed", missing: [] } as const;
   if (obstacle.type === "silentSeeds" && obstacle.lost !== undefined) {
-    const words = `the members ${listed(obstacle.lost)} were declared dead, but may run the ring on the other side of a partition`;
+    const words = `the members ${listed(obstacle.lost)} are unreachable, but may run the ring on the other side of a partition`;
     return { ...halt, words, cure: REMOVE, missing: obstacle.lost };
   }
   if (obstacle.type === "silentSeeds") {

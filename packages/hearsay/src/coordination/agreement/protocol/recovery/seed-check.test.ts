@@ -11,6 +11,7 @@ import {
   isTooEarly,
   lostSeedObstacle,
   missingCallers,
+  reportedLosses,
   seedObstacle,
 } from "./seed-check.ts";
 
@@ -217,6 +218,24 @@ test("a member that joined shortly before the loss of a seed is not in its elect
   expect(lostSeedsOf(step, "aef")).toEqual(["c"]);
 });
 
+test("a member that joined shortly before the loss of a seed counts for the other side", () => {
+  const step = afterLoss("d", ({ cluster, now }) =>
+    cluster.handle({ type: "peerUp", peer: 5 } as NodeSignal, "e", now),
+  );
+  expect(lostSeedsOf(step, "abe")).toBeUndefined();
+  expect(lostSeedsOf(step, "ab")).toEqual(["c"]);
+});
+
+test("a candidate waits for the suspects that it has not asked", () => {
+  const step = withSeeds(new LedRing().withoutState(), "2");
+  step.cluster.onSuspected("c", step.now);
+  expect(reportedLosses(step, "majority").suspects).toEqual(["c"]);
+  const election = step.election({ a: {}, b: { suspects: ["c", "z"] } });
+  expect(lostSeedObstacle(step, election)).toMatchObject({ lost: ["c", "z"] });
+  election.asked.add("c");
+  expect(lostSeedObstacle(step, election)).toMatchObject({ lost: ["z"] });
+});
+
 test("a member that has left after the loss of a seed still counts for its side", () => {
   const step = afterLoss("d");
   step.down("b", "left");
@@ -236,7 +255,8 @@ test.for([false, true])(
 function afterLostMajority(seed = "1", arrange?: (step: LedRing) => unknown): LedRing {
   const step = withSeeds(new LedRing("majority", "abcde").withoutState(), seed);
   step.ring.dropsUnlisted = true;
-  arrange?.(step.at(50_000));
+  step.at(40_000).cluster.onSuspected("c", step.now);
+  arrange?.(step);
   step.at(60_000);
   for (const name of "cde") {
     step.down(name);
@@ -257,7 +277,7 @@ test.for<RingCase>([
   expect(lostSeedsOf(step, "ab")).toBeUndefined();
 });
 
-test("members that joined shortly before the loss do not outnumber the lost majority", () => {
+test("members that joined after the first suspicion do not outnumber the lost majority", () => {
   const step = afterLostMajority("1", ({ cluster, now }) => {
     for (const [i, name] of ["f", "g"].entries())
       cluster.handle({ type: "peerUp", peer: 6 + i } as NodeSignal, name, now);

@@ -4,6 +4,7 @@
  * @see docs/protocols/recovery.md#seeds-and-incomplete-lists
  * @module
  */
+import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { hasQuorums } from "../quorums.ts";
 import { isPlaceholder } from "../replicated-state.ts";
@@ -118,9 +119,11 @@ export function seedObstacle(
  * Otherwise the side without a seed waits, which is safe even if the other side forgets it.
  */
 export function lostSeedObstacle(
-  { ring, cluster }: CandidateFacts,
-  { answers }: Election,
+  facts: CandidateFacts,
+  election: Election,
 ): ListObstacle | undefined {
+  const { ring, cluster } = facts;
+  const { answers } = election;
   if (typeof ring.rule === "number") return undefined;
   const isPresent = (name: string): boolean =>
     answers.has(name) || (cluster.live.has(name) && !cluster.participates(name));
@@ -130,7 +133,8 @@ export function lostSeedObstacle(
   const majority = ring.dropsUnlisted
     ? [cluster, ...answers.values()].flatMap(({ lostMajority = [] }) => lostMajority)
     : [];
-  const lost = [...new Set([...own, ...reported, ...majority])].filter(
+  const unknown = unaskedSuspects(facts, election);
+  const lost = [...new Set([...own, ...reported, ...majority, ...unknown])].filter(
     (name) => !answers.has(name) && !cluster.isDismissed(name),
   );
   return lost.length > 0
@@ -138,16 +142,36 @@ export function lostSeedObstacle(
     : undefined;
 }
 
+/**
+ * Returns the members that are about to be lost, or have just returned, and that the election has
+ * not asked. No record of a loss covers them, but they may run the ring.
+ */
+function unaskedSuspects(facts: CandidateFacts, { answers, asked }: Election): string[] {
+  const { cluster } = facts;
+  const reported = [...answers.values()].flatMap(({ suspects = [] }) => suspects);
+  return [...suspectsOf(facts), ...reported].filter((name) =>
+    cluster.live.has(name)
+      ? cluster.participates(name) && !asked.has(name)
+      : !cluster.hasDeparted(name),
+  );
+}
+
+function suspectsOf({ cluster, now }: Pick<NodeFacts, "cluster" | "now">): string[] {
+  return cluster.instances.isExpected ? [] : cluster.suspectedSince(now - OUTAGE_MS);
+}
+
 /** Returns the fields of a status from which a candidate that joined later learns of lost members. */
 export function reportedLosses(
-  { cluster, self }: NodeFacts,
+  { cluster, self, now }: NodeFacts,
   rule: string,
-): Pick<RingStatus, "lostSeeds" | "lostMajority"> {
+): Pick<RingStatus, "lostSeeds" | "lostMajority" | "suspects"> {
   const seeds = cluster.outvotingSeeds(rule, (name) => name === self || cluster.live.has(name));
   const { lostMajority } = cluster;
+  const suspects = suspectsOf({ cluster, now });
   return {
     lostSeeds: seeds.length > 0 ? seeds : undefined,
     lostMajority: lostMajority.length > 0 ? lostMajority : undefined,
+    suspects: suspects.length > 0 ? suspects : undefined,
   };
 }
 
