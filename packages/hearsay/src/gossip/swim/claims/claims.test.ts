@@ -51,16 +51,6 @@ describe("alive", () => {
     expect(scene.peers.checksums(peer)).toBe(true);
   });
 
-  test("a member with an old protocol gets checksums only if it has channels", () => {
-    const scene = new ClaimsScene("");
-    const versions = Uint8Array.of(1, 4, 2, 0, 0, 0);
-    scene.alive("b", 1, { versions });
-    scene.alive("c", 1, { versions, meta: capable });
-    const checksums = (name: string) =>
-      scene.peers.checksums((scene.table.get(name) as Member).peer);
-    expect([checksums("b"), checksums("c")]).toEqual([false, true]);
-  });
-
   test("a member that is gone comes back with a higher incarnation alone", () => {
     const scene = new ClaimsScene();
     scene.dead("b", 1, "c");

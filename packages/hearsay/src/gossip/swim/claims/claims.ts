@@ -32,7 +32,6 @@ import {
   HearsayError,
   later,
   LazyMap,
-  NO_CHANNELS,
   NO_PEER,
   retransmitLimit,
   Throttle,
@@ -826,11 +825,8 @@ export class Claims implements SuspicionEffects {
 
   /** Copies the member's channels and checksum support into the peer table. */
   #learnFeatures(member: Member): void {
-    const channels = channelsIn(member.meta);
-    this.#peers.setChannels(member.peer, channels);
-    // Only hearsay has channels, and it reads checksums whichever versions it announces.
-    const readsChecksums = channels !== NO_CHANNELS || knowsChecksums(member.versions);
-    this.#peers.setChecksums(member.peer, readsChecksums);
+    this.#peers.setChannels(member.peer, channelsIn(member.meta));
+    this.#peers.setChecksums(member.peer, knowsChecksums(member.versions));
   }
 
   #signal(type: "peerUp" | "peerSuspected" | "channelsLearnt", { peer }: Member): void {
