@@ -184,7 +184,10 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     for (const name of insertPartialFaults(lines, seed, nodes)) played.add(name);
   }
   const carried = Object.entries(words).flatMap(([name, word]) => (word === "" ? [] : [name]));
-  return { text: `${lines.join("\n")}\n`, nodes, isSealed, carried, faults: [...played] };
+  // A node with an old protocol reads no checksums, so nothing could protect plain data on its way.
+  const needsChecksums = !isSealed && parts !== "" && played.has("corrupt");
+  const kept = lines.filter((line) => !needsChecksums || !line.startsWith("version "));
+  return { text: `${kept.join("\n")}\n`, nodes, isSealed, carried, faults: [...played] };
 }
 
 /**
