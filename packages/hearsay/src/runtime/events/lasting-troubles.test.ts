@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { HearsayError } from "../../core/kernel/index.ts";
 import { SteppedClock } from "../../node/test/stepped-clock.ts";
@@ -29,7 +30,7 @@ test("one report names the first five and their number, and keeps the fields", a
   expect(reports).toMatchObject([{ code: "ERR_SNAPSHOT", cause: "EIO", received: "why", message }]);
 });
 
-test("a reminder comes after a minute, and names only what persists", async () => {
+test("a reminder comes after a minute, and names only what is new or persists", async () => {
   const { recovered, fail, after } = setUp();
   fail("a");
   expect(await after(1000)).toEqual(["EIO"]);
@@ -37,7 +38,8 @@ test("a reminder comes after a minute, and names only what persists", async () =
   recovered.add("a");
   expect(await after(59_999)).toEqual([]);
   expect(await after(1)).toEqual(["EIO. This affects 2 maps: b, c"]);
-  fail("a");
+  fail("b");
+  recovered.add("b");
   expect(await after(60_000)).toEqual([]);
   fail("a");
   expect(await after(1000), "a new outage, however short").toEqual(["EIO"]);
@@ -58,14 +60,57 @@ test("causes beyond the limit share one report", async () => {
   expect([reports.length, reports.at(-1)]).toEqual([65, expect.stringContaining("36 maps")]);
 });
 
-test("a shutdown reports what is still being gathered, and no reminder", async () => {
-  const { troubles, fail, after } = setUp();
-  fail("a");
+test("a shutdown reports what is pending, and nothing that was reported and has recovered", async () => {
+  const { troubles, recovered, fail, after } = setUp();
+  fail("ab");
   await after(1000);
-  fail("a");
+  fail("ab");
+  recovered.add("b");
   fail("a", "ENOSPC");
   troubles.end();
-  expect([await after(0), await after(120_000)]).toEqual([["ENOSPC"], []]);
+  expect([await after(0), await after(120_000)]).toEqual([["EIO", "ENOSPC"], []]);
+});
+
+test("each episode appears in some report, at the latest in the shutdown", async () => {
+  const step = fc.record({
+    name: fc.constantFrom("a", "b", "c"),
+    cause: fc.constantFrom("EIO", "ENOSPC"),
+    fails: fc.boolean(),
+    thenMs: fc.constantFrom(0, 400, 1000, 20_000, 60_000),
+  });
+  const property = fc.asyncProperty(
+    fc.array(step, { maxLength: 30, size: "max" }),
+    async (steps) => {
+      const clock = new SteppedClock();
+      const current = new Map<string, object>();
+      const unreported = new Map<string, number>();
+      const reportedAt = new Map<unknown, number>();
+      let isEnded = false;
+      const troubles = new LastingTroubles(clock, ({ message, cause }) => {
+        const sinceMs = clock.now() - (reportedAt.get(cause) ?? -Infinity);
+        if (!isEnded) expect(sinceMs).toBeGreaterThanOrEqual(60_000);
+        reportedAt.set(cause, clock.now());
+        for (const [name] of message.matchAll(/\b[abc]\b/gu)) unreported.delete(`${name} ${cause}`);
+      });
+      for (const { name, cause, fails, thenMs } of steps) {
+        const key = `${name} ${cause}`;
+        if (fails) {
+          if (!current.has(key) && !unreported.has(key)) unreported.set(key, clock.now());
+          const episode = current.get(key) ?? {};
+          current.set(key, episode);
+          const persists = (): boolean => current.get(key) === episode;
+          const error = new HearsayError("ERR_SNAPSHOT", name, { cause });
+          troubles.add(error, { kind: "maps", name, cause, persists });
+        } else current.delete(key);
+        await clock.advance(thenMs);
+        for (const since of unreported.values()) expect(clock.now() - since).toBeLessThan(60_000);
+      }
+      isEnded = true;
+      troubles.end();
+      expect([...unreported.keys()]).toEqual([]);
+    },
+  );
+  await fc.assert(property);
 });
 
 test.for([

@@ -2,9 +2,11 @@
  * Combines the failures that one outage causes in many rings, jobs or maps into one `trouble`
  * event, and at most one reminder a minute. Callers add every failure, and do not need to throttle.
  *
- *     add ─▶ gather for 1 s ─▶ report ─▶ gather for 1 min ─▶ report what persists, or forget
+ *     add ─▶ gather for 1 s ─▶ report ─▶ gather for 1 min ─▶ report what is new or persists
  *
- * Each cause has its own schedule, so a report for one cause never delays the report for another.
+ * An episode lasts from the first failure of a ring, job or map until its recovery. Every episode
+ * is reported, however short it was, at the latest by `end`. Each cause has its own schedule, so a
+ * report for one cause never delays the report for another.
  * @module
  */
 import {
@@ -26,7 +28,10 @@ export interface Lasting {
   readonly cause: string;
   readonly kind: "rings" | "jobs" | "maps" | "vote files";
   readonly name: string;
-  /** Whether the condition still exists. A reminder leaves out whatever has recovered. */
+  /**
+   * Whether the episode of this failure continues. Further failures must not change the result,
+   * which must stay `false` after a recovery.
+   */
   persists(): boolean;
 }
 
@@ -34,12 +39,13 @@ export type ReportTrouble = (error: HearsayError, lasting?: Lasting) => void;
 
 interface Symptom extends Lasting {
   readonly error: HearsayError;
+  /** `new` if no report covers the episode, and `repeated` if it has failed since its report. */
+  state: "new" | "reported" | "repeated";
 }
 
 interface Condition {
-  /** The symptoms since the last report, keyed by name, from the oldest to the most recent. */
+  /** The latest symptom of each name, from the oldest to the most recent. */
   readonly symptoms: Map<string, Symptom>;
-  isReported: boolean;
   cancel?: () => void;
 }
 
@@ -77,42 +83,45 @@ export class LastingTroubles {
     let key = `${shared} ${cause}`;
     if (!this.#conditions.has(key) && this.#conditions.size >= MAX_CAUSES) key = shared;
     const known = this.#conditions.get(key);
-    const condition: Condition = known ?? { symptoms: new Map(), isReported: false };
+    const condition: Condition = known ?? { symptoms: new Map() };
+    const last = condition.symptoms.get(name);
+    const isRepeated = last?.cause === cause && last.state !== "new" && last.persists();
     condition.symptoms.delete(name);
-    condition.symptoms.set(name, { error, ...lasting });
-    if (known !== undefined) return;
+    condition.symptoms.set(name, { error, ...lasting, state: isRepeated ? "repeated" : "new" });
     this.#conditions.set(key, condition);
-    if (this.#isEnded) this.#flush(condition);
-    else this.#flushIn(RESPONSE_MS, key, condition);
+    if (this.#isEnded && !isRepeated) this.#flush(condition);
+    else if (known === undefined) this.#flushIn(RESPONSE_MS, key, condition);
   }
 
-  /** Reports the causes that are still being gathered, and starts no more timers. */
+  /** Reports what is pending, and starts no more timers. */
   end(): void {
     this.#isEnded = true;
     for (const condition of this.#conditions.values()) {
       condition.cancel?.();
-      if (!condition.isReported) this.#flush(condition);
+      this.#flush(condition);
     }
   }
 
   #flushIn(ms: number, key: string, condition: Condition): void {
     condition.cancel = this.#clock.wake(later(this.#clock.now(), ms), () => {
-      const { symptoms, isReported } = condition;
-      for (const { name, persists } of symptoms.values()) {
-        if (isReported && !persists()) symptoms.delete(name);
-      }
-      if (symptoms.size === 0) return void this.#conditions.delete(key);
+      if (![...condition.symptoms.values()].some(isDue)) return void this.#conditions.delete(key);
       this.#flushIn(REPORT_INTERVAL_MS, key, condition);
       this.#flush(condition);
     });
   }
 
-  #flush(condition: Condition): void {
-    const symptoms = [...condition.symptoms.values()];
-    condition.symptoms.clear();
-    condition.isReported = true;
-    this.#report(summaryOf(symptoms));
+  #flush({ symptoms }: Condition): void {
+    const due = [...symptoms.values()].filter(isDue);
+    for (const symptom of symptoms.values()) {
+      if (symptom.persists()) symptom.state = "reported";
+      else symptoms.delete(symptom.name);
+    }
+    if (due.length > 0) this.#report(summaryOf(due));
   }
+}
+
+function isDue({ state, persists }: Symptom): boolean {
+  return state === "new" || (state === "repeated" && persists());
 }
 
 /**

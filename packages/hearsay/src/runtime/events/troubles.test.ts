@@ -54,6 +54,27 @@ test("an exception in any handler of the program is a trouble that names the han
   expect(node.member("b")).toBeUndefined();
 });
 
+test("a failed last snapshot is reported, although its cause was reported within the minute", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const node = cluster.createNode({ name: "a", maps: { snapshots: "data" } });
+  const troubles = troublesOf(node);
+  await cluster.run(async () => {
+    await node.start();
+    const [map, disk] = [node.map("m"), cluster.disk("a")];
+    await map.ready();
+    disk.isFull = true;
+    await map.set("k", 1);
+    await cluster.sleep("7s");
+    disk.mend();
+    await cluster.sleep("15s");
+    expect(troubles.splice(0)).toHaveLength(1);
+    disk.isFull = true;
+    await map.set("k", 2);
+    await node.close();
+  });
+  expect(troubles).toEqual([expect.stringMatching(/^ERR_SNAPSHOT: .* map m cannot be written/u)]);
+});
+
 describe("without a logger and a listener", () => {
   const scene = () => {
     const unheard: string[] = [];

@@ -83,7 +83,7 @@ export class Snapshots implements MapSnapshots {
 
   /** The failures of the maps whose snapshot currently cannot be read or written. */
   get troubles(): readonly ReportedSnapshot[] {
-    return [...this.#troubles.values()];
+    return Array.from(this.#troubles.values(), (trouble) => ({ ...trouble }));
   }
 
   /** Whether no other node uses these snapshots. */
@@ -254,7 +254,8 @@ export class Snapshots implements MapSnapshots {
   #failed(map: string, act: "read" | "write", error: unknown): void {
     this.#failures++;
     const reason = error instanceof Error ? error.message : String(error);
-    const trouble = { map, act, reason };
+    // The object identifies the episode, so it is kept until the map recovers.
+    const trouble = Object.assign(this.#troubles.get(map) ?? {}, { map, act, reason });
     this.#troubles.set(map, trouble);
     // If listing the snapshots has failed for the same reason, that report covers all maps.
     if (map !== ALL && this.#troubles.get(ALL)?.reason === reason) return;

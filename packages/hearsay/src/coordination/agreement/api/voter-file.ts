@@ -137,8 +137,8 @@ export class VoterFile {
    */
   #attempted: Uint8Array | undefined;
   #writes = 0;
-  /** The cause of the latest failure. It is cleared when an access succeeds. */
-  #failure: string | undefined;
+  /** Identifies the current episode of failures, which ends when an access succeeds. */
+  #failure: object | undefined;
   #isTaken = false;
   #isClosed = false;
   #cancel: () => void = noop;
@@ -302,13 +302,13 @@ export class VoterFile {
   }
 
   #failed(act: "read" | "written", cause: unknown): void {
-    const failure = (this.#failure = `${act} ${causeOf(cause, this.#name)}`);
+    const failure = (this.#failure ??= {});
     const why = describeThrown(cause).message;
     const then = "This node does not vote until the disk works again, and retries every second";
     this.#report(`cannot be ${act} (${why}). ${then}`, cause, {
       kind: "rings",
       name: this.#ring,
-      cause: failure,
+      cause: `${act} ${causeOf(cause, this.#name)}`,
       persists: () => !this.#isClosed && this.#failure === failure,
     });
   }
