@@ -244,7 +244,7 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
     );
     // 1,233 bytes and the headers of IPv6 and UDP exceed the MTU.
     const program = `import { createNode } from "hearsay";
-      const a = createNode({ name: "a" });
+      const a = createNode({ name: "a", secret: false });
       await a.start();
       const b = createNode({ discovery: [a.address], secret: false });
       await Promise.all([b.start(), b.ready()]);

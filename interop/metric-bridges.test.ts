@@ -29,7 +29,7 @@ test("the bridges have each metric that an alert reads", () => {
   const { registry } = observedNode("a");
   expect(names).toContain("hearsay_halt_seconds");
   const ofGossip = new prom.Registry();
-  registerMetrics(createGossip(), prom, ofGossip);
+  registerMetrics(createGossip({ secret: false }), prom, ofGossip);
   const registryOf = (name: string) => (name.startsWith("hearsay_gossip_") ? ofGossip : registry);
   expect(names.filter((name) => registryOf(name).getSingleMetric(name) === undefined)).toEqual([]);
 });

@@ -101,6 +101,7 @@ async function start(id, ids) {
   const options = resolveNodeOptions({
     name: id,
     bind: transport.addressOf(id),
+    secret: false,
     seeds: ids
       .slice(0, 1)
       .filter((first) => first !== id)

@@ -65,7 +65,7 @@ export class TellingProcess {
 
   constructor(name: string, options: TellingOptions = {}, within: Within = (...line) => line) {
     this.name = name;
-    const argument = JSON.stringify({ name, ...LOOPBACK, ...options });
+    const argument = JSON.stringify({ name, ...LOOPBACK, secret: false, ...options });
     const flags = ["--input-type=module", "--eval", PROGRAM, argument];
     const [program, ...more] = within(process.execPath, ...flags);
     this.#child = spawn(program, more, {

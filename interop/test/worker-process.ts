@@ -14,7 +14,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { createCoordinator } from "@hearsay/adapters/node-cron";
 import { createNode } from "hearsay";
-const node = createNode({ ...JSON.parse(process.argv[1]), tags: { role: "worker" } });
+const node = createNode({ secret: false, ...JSON.parse(process.argv[1]), tags: { role: "worker" } });
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 const tell = (deed, at = now()) => process.stdout.write(JSON.stringify({ by: node.name, at, ...deed }) + "\\n");
 const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);

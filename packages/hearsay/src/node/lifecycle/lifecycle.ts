@@ -32,7 +32,7 @@ import { blueprintOf } from "../machine/blueprint.ts";
 import { configsOf } from "../machine/configs.ts";
 import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { makeDriver } from "../../runtime/driver/make-driver.ts";
-import { reportStart } from "../../runtime/driver/reports.ts";
+import { checkBound, reportStart } from "../../runtime/driver/reports.ts";
 import type { MemberEvent } from "../../gossip/swim/index.ts";
 import { ClusterNameCheck } from "./cluster-name-check.ts";
 import { reportConflict } from "./conflict-report.ts";
@@ -280,6 +280,7 @@ export class Lifecycle implements ShutdownNode {
       if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
+      checkBound(this.#options, this.#ports, bound);
       const { readiness } = this.subsystems;
       const host = {
         readiness,

@@ -12,7 +12,9 @@ beforeEach(() => {
   for (const name of Object.keys(process.env)) {
     if (name.startsWith("HEARSAY_")) vi.stubEnv(name, undefined);
   }
-  vi.spyOn(process, "emitWarning").mockImplementation((...args) => void warnings.push(args));
+  vi.spyOn(process, "emitWarning").mockImplementation((...args) => {
+    if (!String(args[0]).includes("listens only on")) warnings.push(args);
+  });
 });
 
 afterEach(() => {

@@ -54,7 +54,7 @@ test("a refused folder of local discovery names the permission flags", async () 
 
 test("without the list of interfaces, a node on a wildcard needs the option advertise", async () => {
   vi.spyOn(os, "networkInterfaces").mockImplementation(refuse);
-  const options = { name: "a", bind: "0.0.0.0:0" };
+  const options = { name: "a", bind: "0.0.0.0:0", secret: false as const };
   await expect(start(options)).rejects.toMatchObject(lack(/interfaces.*refused.*advertise/u));
   expect(await start({ ...options, advertise: "127.0.0.2" })).toContain("127.0.0.2");
 });

@@ -10,27 +10,23 @@ import type { Troubles } from "../events/troubles.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import type { CheckedNetworkOptions } from "../options/network-options.ts";
 
+/** @throws HearsayError `ERR_KEY` if the host requires a secret at this address */
+export function checkBound(
+  { logger, transport, wire }: Pick<CheckedNetworkOptions, "logger" | "transport" | "wire">,
+  ports: Ports,
+  bound: Address,
+): void {
+  if (wire.encryption !== undefined || wire.refusesSecret === true) return;
+  ports.onUnencrypted?.({ bound, hasOwnTransport: transport !== undefined, logger });
+}
+
 export function reportStart(
-  {
-    advertise,
-    logger,
-    transport,
-    wire,
-  }: Pick<CheckedNetworkOptions, "advertise" | "logger" | "transport" | "wire">,
+  { advertise, logger }: Pick<CheckedNetworkOptions, "advertise" | "logger">,
   ports: Ports,
   { name, address }: { readonly name: string; readonly address: Address },
   bound: Address,
 ): void {
   logger.info({ name, bound, address }, "node started");
-  if (wire.encryption?.verifyOutgoing !== true) {
-    ports.onUnencrypted?.({
-      name,
-      bound,
-      hasOwnTransport: transport !== undefined,
-      isIntended: wire.refusesSecret === true,
-      hasKeys: wire.encryption !== undefined,
-    });
-  }
   const isChosen = advertise === undefined && address !== bound;
   if (isChosen) logChosenAddress(logger, ports, bound, address);
 }

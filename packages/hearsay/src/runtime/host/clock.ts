@@ -86,18 +86,12 @@ export interface Logger {
 /** A logger that writes nothing. */
 export const SILENT: Logger = { debug: noop, info: noop, warn: noop, error: noop };
 
-/** A node that has started, and sends its traffic without encryption. */
+/** A node that has bound its address, and has no secret, no keys and no `secret: false`. */
 export interface UnencryptedNode {
-  readonly name: string;
   readonly bound: Address;
   /** Whether the program has given the option `transport`. */
   readonly hasOwnTransport: boolean;
-  /** Whether the program has set `secret: false`. */
-  readonly isIntended: boolean;
-  /**
-   * Whether the node has keys, but does not encrypt with them because of `verifyOutgoing: false`.
-   */
-  readonly hasKeys: boolean;
+  readonly logger: Logger;
 }
 
 /**
@@ -216,7 +210,7 @@ export interface Ports {
   readonly noise?: NoisePrimitives;
   /** Derives 32 bytes from a secret. Without this method, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;
-  /** Lets the host warn about a node whose traffic is not encrypted. @internal */
+  /** Lets the host refuse, by throwing, a node whose traffic is not encrypted. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
   /**
    * Why the host has chosen the node's `discovery`, and the error to report if that provider may

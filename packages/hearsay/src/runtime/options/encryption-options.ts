@@ -45,8 +45,8 @@ export interface WireOptions {
   /**
    * A string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
    * other processes out of the cluster. To rotate it, use `new,old`. `false` says that you trust
-   * the network. Otherwise, an unencrypted node that listens beyond loopback prints a warning;
-   * `createNode` with `discovery` refuses to start instead.
+   * the network. A node that has no secret, no keys and no `secret: false` listens only on
+   * loopback, and throws `ERR_KEY` if its other options need the network.
    * @default `HEARSAY_SECRET` for `createNode` with `discovery`; otherwise none
    */
   readonly secret?: string | false | undefined;

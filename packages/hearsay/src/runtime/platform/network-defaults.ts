@@ -8,6 +8,8 @@ import { DEFAULT_PORT } from "../options/network-options.ts";
 import { chooseAddress } from "./advertised-address.ts";
 import { toAddress } from "./socket-address.ts";
 import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
+import { missingSecret, warnOfLoopback } from "./unencrypted.ts";
+import type { Logger } from "../host/clock.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
 import type { Transport } from "../host/transport.ts";
 
@@ -17,18 +19,21 @@ interface NetworkOptions {
   readonly composition?: Partial<CompositionConfig>;
   readonly transport?: Transport;
   readonly seeds?: unknown;
+  readonly secret?: unknown;
+  readonly encryption?: unknown;
+  readonly logger?: Logger;
 }
 
 /**
  * Fills in `bind` and the packet size. Invalid options are left unchanged, so that their own checks
  * report them.
+ * @throws HearsayError `ERR_KEY` if the node would listen on the network without a secret
  */
 export function withNetworkDefaults<Options extends NetworkOptions>(
   options: Options,
 ): Options & Pick<NetworkOptions, "bind" | "composition"> {
   if (options.transport !== undefined) return options;
-  const { bind = needsIpv6(options) ? `[::]:${DEFAULT_PORT}` : `0.0.0.0:${DEFAULT_PORT}` } =
-    options;
+  const bind = bindOf(options);
   const { composition } = options;
   const packetBytes = composition?.packetBytes ?? fittingPacketBytes(bind, options.advertise);
   const isDefault = packetBytes === undefined || typeof (composition ?? {}) !== "object";
@@ -49,6 +54,29 @@ export function addressesOf(
   const own = advertise ?? named ?? (prefersIpv6 === true ? (six ?? four) : (four ?? six));
   const isDual = six !== undefined || own?.startsWith?.("[") === true;
   return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
+}
+
+function bindOf(options: NetworkOptions): string {
+  const mayServe = options.secret !== undefined || options.encryption !== undefined;
+  const local = mayServe || options.bind !== undefined ? undefined : loopbackOf(options);
+  if (local !== undefined) warnOfLoopback(local, options.logger);
+  const bind =
+    options.bind ?? local ?? `${needsIpv6(options) ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`;
+  if (mayServe || ipOf(bind) === undefined || isLoopback(bind)) return bind;
+  throw missingSecret(`It would listen on ${bind}`);
+}
+
+/** Returns a loopback address to bind, unless the options name an address beyond loopback. */
+function loopbackOf({ seeds, advertise }: NetworkOptions): string | undefined {
+  if (typeof seeds === "function") return undefined;
+  const hosts = [advertise, ...(Array.isArray(seeds) ? seeds : [])].flatMap((text: unknown) => {
+    const host = typeof text === "string" ? splitHostPort(text)?.host : undefined;
+    return host === undefined ? [] : [host.includes(":") ? `[${host}]` : host];
+  });
+  if (!hosts.every((host) => host === "localhost" || isLoopback(host))) return undefined;
+  const isOwn = ipOf(advertise) !== undefined;
+  const isIpv6 = hosts.length > 0 && hosts.every((host) => ipOf(host)?.length === 16);
+  return `${isOwn || isIpv6 ? hosts[0] : "127.0.0.1"}:${DEFAULT_PORT}`;
 }
 
 /** A program that has not asked for IPv6 listens on IPv6 only if it could not work otherwise. */

@@ -19,7 +19,7 @@ import { keyOfSecret } from "./secret-key.ts";
 import { toAddress } from "./socket-address.ts";
 import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
-import { warnOfUnencrypted } from "./unencrypted.ts";
+import { checkUnencrypted } from "./unencrypted.ts";
 
 /** Returns the platform services (`Ports`) that both kinds of node use on Node.js. */
 export function socketPorts(): Ports {
@@ -51,7 +51,7 @@ export function socketPorts(): Ports {
       process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
     },
     warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
-    onUnencrypted: warnOfUnencrypted,
+    onUnencrypted: checkUnencrypted,
     unref: (onIdle) => handles.unref(onIdle),
     process: hostProcess,
     onExit: beforeProcessExit,

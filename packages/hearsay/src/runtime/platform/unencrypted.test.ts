@@ -1,22 +1,32 @@
-/** The sockets are in memory: no test listens beyond loopback. */
+/** No test listens beyond loopback: such a node never starts, or its sockets are in memory. */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { createGossip } from "../../entry/gossip.ts";
 import { createNode } from "../../entry/index.ts";
 import { VirtualCluster } from "../../entry/sim.ts";
-import { HearsayNode } from "../../node/node.ts";
+import type { HearsayNode } from "../../node/node.ts";
+import { SILENT } from "../host/clock.ts";
+import type { Logger } from "../host/clock.ts";
 import { MemoryNetwork } from "../host/memory-network.ts";
-import { resolveNodeOptions } from "../../node/options/resolve-options.ts";
-import type { NodeOptions } from "../../node/options/node-options.ts";
-import { nodePorts } from "../../node/platform/node-ports.ts";
+import { withNetworkDefaults } from "./network-defaults.ts";
 
 const SECRET = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
-const CODE = { type: "HearsayWarning", code: "HEARSAY_SECRET_UNUSED" };
+const PERMISSIONS = [
+  { secret: SECRET },
+  { secret: false },
+  { encryption: { keys: [new Uint8Array(16)] } },
+];
+const REFUSAL = {
+  code: "ERR_KEY",
+  option: "secret",
+  message: expect.stringMatching(/openssl rand.*add `secret: false`/u),
+};
+const WARNING = { type: "HearsayWarning", code: "HEARSAY_LOOPBACK" };
 
 let warnings: unknown[][];
 
 beforeEach(() => {
   warnings = [];
-  vi.stubEnv("HEARSAY_SECRET", SECRET);
+  vi.stubEnv("HEARSAY_SECRET", undefined);
   vi.stubEnv("HEARSAY_SECRET_FILE", undefined);
   vi.spyOn(process, "emitWarning").mockImplementation((...args) => void warnings.push(args));
 });
@@ -26,97 +36,90 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-async function run(bind: string, options: Partial<NodeOptions> = {}): Promise<void> {
-  const transport = () => new MemoryNetwork({ defer: queueMicrotask }).transport(bind);
-  const resolved = resolveNodeOptions({ name: "login", bind, ...options });
-  const node = new HearsayNode(resolved, { ...nodePorts(), transport });
-  await node.start();
-  await node.stop();
-}
-
-test.each([
-  ["0.0.0.0:7946", {}],
-  ["[::]:7946", {}],
-  ["192.0.2.1:7946", {}],
-  ["192.0.2.1:7946", { secret: false }],
-] as const)("an unencrypted node on %s warns once, without the secret", async (bind, options) => {
-  await run(bind, options);
-  expect(warnings).toEqual([[expect.stringContaining(`"login" listens on ${bind}`), CODE]]);
-  expect(warnings[0]?.[0]).toContain("the option `secret`");
-  expect(JSON.stringify(warnings)).not.toContain(SECRET);
-});
-
-test("a node that does not use its keys is told so", async () => {
-  await run("192.0.2.1:7946", {
-    encryption: { keys: [new Uint8Array(16)], verifyOutgoing: false },
-  });
-  expect(warnings).toEqual([[expect.stringContaining("Remove `verifyOutgoing: false`"), CODE]]);
-});
-
-describe.each<[string, (options: Pick<NodeOptions, "name" | "transport" | "secret">) => unknown]>([
+describe.each([
   ["createNode", createNode],
   ["createGossip", createGossip],
-])("without a variable, %s", (_, create) => {
-  async function troublesOf(
-    bind: string,
-    options: { secret?: string | false },
-  ): Promise<unknown[]> {
-    vi.stubEnv("HEARSAY_SECRET", undefined);
-    const transport = new MemoryNetwork({ defer: queueMicrotask }).transport(bind);
-    const troubles: unknown[] = [];
-    const node = create({ name: "a", transport, ...options }) as HearsayNode;
-    node.on("trouble", (event) => void troubles.push(event));
-    await node.start();
-    await node.stop();
-    return troubles;
-  }
+])("%s", (_, make) => {
+  const create = (options: object): HearsayNode =>
+    (make as typeof createNode)({ name: "a", closeTimeoutMs: 0, ...options });
+  const inMemory = (address: string) =>
+    new MemoryNetwork({ defer: queueMicrotask }).transport(address);
 
-  test("gives one warning beyond loopback, and no trouble event", async () => {
-    expect(await troublesOf("0.0.0.0:7946", {})).toEqual([]);
-    const message = expect.stringMatching(/"a" listens on 0.0.0.0:7946 .*`secret: false`/u);
-    expect(warnings).toEqual([[message, { ...CODE, code: "HEARSAY_UNENCRYPTED" }]]);
+  test.each([
+    { bind: "0.0.0.0:7946" },
+    { bind: "[::]" },
+    { bind: "192.0.2.1:7946", seeds: ["127.0.0.1"] },
+    { advertise: "192.0.2.1:7946" },
+    { seeds: ["seed.example"] },
+    { seeds: ["127.0.0.1", "192.0.2.1"] },
+    { seeds: ["192.0.2.1"], bind: null },
+    { discovery: ["192.0.2.1"] },
+  ])("refuses the network without a secret, keys or secret: false: %j", async (options) => {
+    expect(() => create(options)).toThrow(expect.objectContaining(REFUSAL));
+    for (const permission of PERMISSIONS) await create({ ...options, ...permission }).stop();
+    expect(warnings).toEqual([]);
   });
 
-  test("is quiet with secret: false, with a secret, on loopback and in memory", async () => {
-    await troublesOf("0.0.0.0:7946", { secret: false });
-    await troublesOf("0.0.0.0:7946", { secret: SECRET });
-    await troublesOf("127.0.0.1:7946", {});
-    await troublesOf("203.0.113.77:7946", {});
+  test("without an address or a secret, says that it stays on loopback", async () => {
+    await create({}).stop();
+    expect(warnings).toEqual([[expect.stringMatching(/127.0.0.1:7946.*secret: false/u), WARNING]]);
+    const warn = vi.fn<Logger["warn"]>();
+    await create({ logger: { ...SILENT, warn } }).stop();
+    expect(warn.mock.calls).toEqual([[{ code: WARNING.code }, warnings[0]?.[0]]]);
+    expect(warnings).toHaveLength(1);
+  });
+
+  test("on a loopback address of its choice, logs that it has no secret", async () => {
+    const info = vi.fn<Logger["info"]>();
+    const node = create({ transport: inMemory("127.0.0.1:7946"), logger: { ...SILENT, info } });
+    await node.start();
+    await node.stop();
+    expect(info).toHaveBeenCalledWith(expect.anything(), expect.stringContaining("no secret"));
+    expect(warnings).toEqual([]);
+  });
+
+  test("refuses a custom transport on the network, and releases its address", async () => {
+    const network = new MemoryNetwork({ defer: queueMicrotask });
+    const on = (options: object) =>
+      create({ transport: network.transport("0.0.0.0:7946"), ...options });
+    await expect(on({}).start()).rejects.toMatchObject(REFUSAL);
+    for (const permission of PERMISSIONS) {
+      const node = on(permission);
+      await node.start();
+      await node.stop();
+    }
+  });
+
+  test("needs no secret at a fictitious address", async () => {
+    const node = create({ transport: inMemory("203.0.113.77:7946") });
+    await node.start();
+    await node.stop();
     expect(warnings).toEqual([]);
   });
 });
 
-test("the agent's HEARSAY_SECRET=false is no unused secret", async () => {
-  vi.stubEnv("HEARSAY_SECRET", "false");
-  await run("0.0.0.0:7946", { secret: false });
-  expect(warnings).toEqual([]);
-});
-
-test("a secret in a file counts too", async () => {
-  vi.stubEnv("HEARSAY_SECRET", undefined);
-  vi.stubEnv("HEARSAY_SECRET_FILE", "secret.txt");
-  await run("192.0.2.1:7946");
-  expect(warnings).toEqual([[expect.stringContaining("HEARSAY_SECRET_FILE is set"), CODE]]);
-});
-
-test("loopback, encrypted and simulated nodes do not warn", async () => {
-  await run("127.0.0.1:7946");
-  await run("[::1]:7946");
-  await run("0.0.0.0:7946", { secret: SECRET });
-  await run("0.0.0.0:7946", { encryption: { keys: [new Uint8Array(16)] } });
-  const cluster = new VirtualCluster({ seed: 1 });
-  await cluster.run(() => cluster.launch({ name: "simulated" }));
-  await cluster.run(() => cluster.createGossip({ name: "gossip" }).start());
-  expect(warnings).toEqual([]);
-});
-
 test.each([
-  ["0.0.0.0:7946", 1],
-  ["203.0.113.77:7946", 0],
-])("the program's transport at %s causes %i warnings", async (address, count) => {
-  const transport = new MemoryNetwork({ defer: queueMicrotask }).transport(address);
-  const node = createNode({ name: "a", transport });
-  await node.start();
-  await node.stop();
-  expect(warnings).toHaveLength(count);
+  [{}, "127.0.0.1:7946"],
+  [{ seeds: [] }, "127.0.0.1:7946"],
+  [{ seeds: ["127.0.0.1:7947", "localhost", "[::1]"] }, "127.0.0.1:7946"],
+  [{ seeds: ["[::1]:7947"] }, "[::1]:7946"],
+  [{ advertise: "127.0.0.2:7946" }, "127.0.0.2:7946"],
+])("without a secret, a node with %j binds %s", (options, bind) => {
+  expect(withNetworkDefaults(options).bind).toBe(bind);
+  expect(warnings).toEqual([[expect.stringContaining(bind), WARNING]]);
+});
+
+test.each(PERMISSIONS)("with %j, a node without an address listens on the network", (options) => {
+  expect(withNetworkDefaults(options).bind).toMatch(/^(?:0\.0\.0\.0|\[::\]):7946$/u);
+});
+
+test("a function may return seeds on the network, so it needs a secret", () => {
+  expect(() => createGossip({ seeds: () => [] })).toThrow(expect.objectContaining(REFUSAL));
+});
+
+test("simulated nodes need no secret", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(() => cluster.launch({ name: "simulated", bind: "0.0.0.0:7946" }));
+  await cluster.run(() => cluster.createGossip({ name: "gossip", seeds: ["simulated"] }).start());
+  expect(warnings).toEqual([]);
 });

@@ -1,48 +1,52 @@
 /**
- * Warns about a node that listens on the network without encryption.
+ * Keeps a node that has no secret, no keys and no `secret: false` off the network.
  * @module
  */
-import { addressHost } from "../../core/kernel/index.ts";
+import { addressHost, HearsayError } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { MAKE_SECRET } from "../options/secret.ts";
-import type { UnencryptedNode } from "../host/clock.ts";
+import type { Logger, UnencryptedNode } from "../host/clock.ts";
+import { GuardedLogger } from "../host/logger.ts";
 import { isLoopback } from "./network.ts";
 import { toAddress } from "./socket-address.ts";
 import { visibleInterfaces } from "./probes.ts";
 
-const VARIABLES = ["HEARSAY_SECRET", "HEARSAY_SECRET_FILE"];
+const REMEDY = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET or the option \`secret\`. On a network that you trust, or to join a cluster that has no secret, add \`secret: false\``;
+const LOOPBACK_HINT = 'add `bind: "127.0.0.1"`';
 
-export function warnOfUnencrypted(node: UnencryptedNode): void {
-  const { name, bound, hasOwnTransport, isIntended, hasKeys } = node;
-  // A deployment that provides a secret expects encryption, regardless of the program's options.
-  // For the agent, `HEARSAY_SECRET=false` means that there is no secret.
-  const variable = VARIABLES.find((one) => process.env[one] && process.env[one] !== "false");
-  if ((isIntended && variable === undefined) || isLoopback(bound)) return;
-  // A custom transport may be an in-memory network, whose addresses are fictitious.
-  if (hasOwnTransport && !isOnThisMachine(bound)) return;
-  const although = variable === undefined ? "" : ` although ${variable} is set`;
-  const risk = hasKeys
-    ? "others can read its traffic"
-    : "any process that reaches the port can join";
-  const problem = `the node ${JSON.stringify(name)} listens on ${bound} without encryption${although}, so ${risk}`;
-  const kind =
-    variable === undefined ? { code: "HEARSAY_UNENCRYPTED" } : { code: "HEARSAY_SECRET_UNUSED" };
-  const message = `${problem}. ${remedyOf(node, variable)}`;
-  process.emitWarning(message, { type: "HearsayWarning", ...kind });
+/**
+ * @param why a sentence that says why the node would listen on the network
+ * @param localHint the setting that keeps the node on this machine
+ */
+export function missingSecret(why: string, localHint: string = LOOPBACK_HINT): HearsayError {
+  const expected = "a secret, for a node that listens on the network";
+  const message = `secret: expected ${expected}, got none. ${why}. ${REMEDY}; for this machine alone, ${localHint}`;
+  return new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }
 
-function remedyOf({ isIntended, hasKeys }: UnencryptedNode, variable: string | undefined): string {
-  if (hasKeys) return "Remove `verifyOutgoing: false` once all members have the key";
-  if (variable === undefined) {
-    return `${MAKE_SECRET}, and give it to all nodes as the option \`secret\`. On a network that you trust, pass \`secret: false\`; for this machine alone, bind to 127.0.0.1`;
+/** Warns, because the node may be the first seed of a cluster, which other machines must reach. */
+export function warnOfLoopback(bind: string, logger: Logger | undefined): void {
+  const code = "HEARSAY_LOOPBACK";
+  const message = `the node has no secret, so it listens only on ${bind}, unencrypted, and other machines cannot reach it. ${REMEDY}; for this machine alone, ${LOOPBACK_HINT}`;
+  const emit = (): void => process.emitWarning(message, { type: "HearsayWarning", code });
+  if (typeof logger?.warn !== "function") return emit();
+  const guarded = new GuardedLogger(logger);
+  guarded.onFailure = emit;
+  guarded.warn({ code }, message);
+}
+
+/**
+ * Runs before the node reads any input. The address of a custom transport is not known earlier.
+ * @throws HearsayError `ERR_KEY`
+ */
+export function checkUnencrypted({ bound, hasOwnTransport, logger }: UnencryptedNode): void {
+  if (isLoopback(bound)) {
+    logger.info({ bound }, "the node has no secret, so any user of this machine can join it");
+    return;
   }
-  if (isIntended)
-    return `Pass the secret as the option \`secret\` instead of false, or unset ${variable}`;
-  return [
-    "Pass the secret as the option `secret`, or bind to 127.0.0.1.",
-    `A gossip node, or a node with a \`name\` and no \`discovery\`, does not read ${variable}.`,
-    "If the `name` of createNode was meant for an adapter, pass it in the second argument: (undefined, { name }).",
-  ].join(" ");
+  // A custom transport may be an in-memory network, whose addresses are fictitious.
+  if (hasOwnTransport && !isOnThisMachine(bound)) return;
+  throw missingSecret(`Its transport listens on ${bound}`, "bind the transport to 127.0.0.1");
 }
 
 function isOnThisMachine(bound: Address): boolean {

@@ -45,7 +45,7 @@ export interface GossipOptions<
    * The `ip:port` on which the node listens for UDP and TCP. Port 0 selects a free port, and `[::]`
    * listens on both IPv4 and IPv6.
    * @default port 7946 on `0.0.0.0`, or on `[::]` if IPv6 is needed; with `discovery`, on `[::]` if
-   * the host has IPv6
+   * the host has IPv6; on loopback if `secret` and `encryption` are unset
    */
   readonly bind?: string;
   /**

@@ -47,7 +47,7 @@ import type { CommandOf, EventOf, NameArgument } from "../../../runtime/driver/p
 import { makeDriver } from "../../../runtime/driver/make-driver.ts";
 import { composeWire } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
-import { reportStart } from "../../../runtime/driver/reports.ts";
+import { checkBound, reportStart } from "../../../runtime/driver/reports.ts";
 import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress, checkSeeds } from "../../../runtime/options/network-options.ts";
@@ -421,6 +421,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#guard = guard;
     const bound = await driver.bind();
     if (signal.aborted) throw signal.reason;
+    checkBound(options, ports, bound);
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
     guard.start(address, bound, options.advertise !== undefined);
     const made = makeGossipMachine(options, this.#wire, address, ports);

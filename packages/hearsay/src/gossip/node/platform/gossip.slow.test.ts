@@ -56,9 +56,10 @@ test(
 );
 
 test("a seed that binds all interfaces is joined by a host name", async () => {
-  const seed = await launch({ bind: "0.0.0.0:0" });
+  const seed = await launch({ bind: "0.0.0.0:0", secret: false });
   const { gossip, news } = await launch({
     bind: "0.0.0.0:0",
+    secret: false,
     seeds: [`localhost:${addressPort(seed.gossip.address)}`],
     closeTimeoutMs: 30_000,
   });

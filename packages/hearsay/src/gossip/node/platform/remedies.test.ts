@@ -22,12 +22,10 @@ test("no message of a gossip node advises a variable, a flag or a command of the
   const named = [...sources].flatMap(([url, code]) => {
     return (code.match(OF_OTHER_NODES) ?? []).map((word) => `${url.split("/").at(-1)}: ${word}`);
   });
-  // Codes of warnings, and the two variables that a warning describes as ignored.
+  // Codes of warnings, and the variable of the secret.
   expect(named.toSorted()).toEqual([
+    "unencrypted.ts: HEARSAY_LOOPBACK",
     "unencrypted.ts: HEARSAY_SECRET",
-    "unencrypted.ts: HEARSAY_SECRET_FILE",
-    "unencrypted.ts: HEARSAY_SECRET_UNUSED",
-    "unencrypted.ts: HEARSAY_UNENCRYPTED",
     "weak-secret.ts: HEARSAY_SECRET_WEAK",
   ]);
 });

@@ -14,7 +14,7 @@ import crypto from "node:crypto";
 import { dirname } from "node:path";
 import { HearsayError, parseIp } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
-import { MAKE_SECRET, secretsIn } from "../../../runtime/options/secret.ts";
+import { secretsIn } from "../../../runtime/options/secret.ts";
 import { providerOf } from "../../../runtime/options/discovery-options.ts";
 import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";
 import type { NodeOptions } from "../../options/node-options.ts";
@@ -22,6 +22,7 @@ import type { Ports } from "../../../runtime/host/clock.ts";
 import { localDiscovery } from "../../../runtime/platform/discovery/local.ts";
 import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
 import { keyOfSecret } from "../../../runtime/platform/secret-key.ts";
+import { missingSecret } from "../../../runtime/platform/unencrypted.ts";
 import { applicationFolder, linksTo } from "./application.ts";
 import type { Launch } from "./application.ts";
 import { isLoopback } from "../../../runtime/platform/network.ts";
@@ -155,11 +156,7 @@ function requireSecret(
   const { bind, secret, encryption, transport } = options;
   if ((secret ?? encryption ?? transport) !== undefined) return;
   if (typeof bind !== "string" || isLoopback(bind)) return;
-  const expected = "a secret, for a node that listens on the network";
-  const why = `It would find others by ${providerName}, because ${reason}`;
-  const remedy = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, pass \`secret: false\`; for this machine alone, ${localHint}`;
-  const message = `secret: expected ${expected}, got none. ${why}. ${remedy}`;
-  throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
+  throw missingSecret(`It would find others by ${providerName}, because ${reason}`, localHint);
 }
 
 /**

@@ -28,7 +28,7 @@ test.each([
   [["[2001:db8::1]:7946", "192.0.2.1"], "0.0.0.0:7946"],
 ])("with the seeds %j, a machine with both families would bind %s", (seeds, bind) => {
   machineWith("10.0.0.7", "2001:db8::7");
-  expect(withNetworkDefaults({ name: "a", seeds }).bind).toBe(bind);
+  expect(withNetworkDefaults({ name: "a", seeds, secret: false }).bind).toBe(bind);
 });
 
 test.each([
