@@ -52,6 +52,12 @@ export async function runOnSockets(
     const node = createNode({
       name: step.node,
       bind: BIND,
+      // The variables of a real cluster must not change the experiment.
+      advertise: BIND,
+      seeds: [],
+      secret: false,
+      preset: "lan",
+      tcpOnly: false,
       transport: new MeteredTransport(meter, step.node),
       // Disable the protocols that the simulated nodes lack, because each `alive` message would
       // list their channel ids.

@@ -319,8 +319,6 @@ export class Lifecycle implements ShutdownNode {
     reportStart(options, this.#ports, machine, bound);
     if (discovery !== undefined) logger.info({}, this.describe());
     for (const warning of warnings) this.trouble(warning);
-    const doubt = this.#ports.choice?.doubt;
-    if (doubt !== undefined) this.trouble(doubt);
     const { closeTimeoutMs } = this.#options;
     this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
     // Writes and messages may be waiting for the cluster, so a node that is still searching for it

@@ -48,10 +48,9 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly name: string;
   /**
    * How the node finds other members, at startup and while it runs; see docs/discovery.md. With
-   * this option, the node also reads the `HEARSAY_*` environment variables, and chooses its name,
-   * port and address.
-   * @default the discovery of the `database`; otherwise "auto" if there is no `name`; otherwise
-   *   none
+   * this option, the node also chooses its name, port and address.
+   * @default `HEARSAY_DISCOVERY` or `HEARSAY_JOIN`; otherwise the discovery of the `database`;
+   *   otherwise "auto" if there is no `name`; otherwise none
    */
   readonly discovery?: DiscoveryOption | undefined;
   /**

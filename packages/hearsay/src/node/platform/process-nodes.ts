@@ -11,17 +11,18 @@ import type { NodeOptions } from "../options/node-options.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { SimulatedNodes } from "../simulated-nodes.ts";
 import { choose } from "./auto/choose.ts";
+import { withVariables } from "./auto/variables.ts";
 import { withNetworkDefaults } from "../../runtime/platform/network-defaults.ts";
 import { closeOnSignals } from "./automatic-shutdown.ts";
 import { reloads } from "./development/reloads.ts";
 import { noteCall, watchForStart } from "./forgotten-start.ts";
-import { warnOfIgnoredVariables } from "./ignored-variables.ts";
 import { ifTaken } from "../../runtime/platform/if-taken.ts";
 import { describeOptions } from "./option-description.ts";
 import { nodePorts } from "./node-ports.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "../../runtime/platform/weak-secret.ts";
+import { VARIABLES } from "../../runtime/platform/probes.ts";
 
 /**
  * The default node is kept on the global object, because a program may load the library twice, and
@@ -117,16 +118,13 @@ export function newNode(
   ports: Ports,
   replaced?: HearsayNode,
 ): HearsayNode {
-  const named = given as NodeOptions;
-  const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
-  if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
+  if (joinsOnlySeeds(given)) {
+    const named = withVariables(given as NodeOptions<never>, VARIABLES) as NodeOptions;
     const node = construct(withNetworkDefaults(named), ports);
     warnOfWeakSecret(named);
-    // If the process has a default node, the variables are meant for that node.
-    if (globals[DEFAULT_NODE] === undefined) warnOfIgnoredVariables(named);
     return node;
   }
-  const launch = { env: process.env, script: process.argv[1], cwd: process.cwd() };
+  const launch = { env: VARIABLES, script: process.argv[1], cwd: process.cwd() };
   const { options, choice, mayMove } = choose(given, launch);
   const transport: Ports["transport"] = (host, port, tcpOnly) => {
     const at = (chosen: number) => ports.transport(host, chosen, tcpOnly);
@@ -137,6 +135,16 @@ export function newNode(
   warnOfEarlierTestFile(globals[DEFAULT_NODE]);
   if (globals[DEFAULT_NODE] === undefined || globals[DEFAULT_NODE] === replaced) makeDefault(node);
   return node;
+}
+
+/**
+ * A `name` turns off automatic discovery, but not a database or a variable that lists the members.
+ * The option `seeds` overrides those variables even if it is empty, as it is on a first seed.
+ */
+function joinsOnlySeeds({ name, discovery, database, seeds }: Partial<NodeOptions>): boolean {
+  if (name === undefined || discovery !== undefined) return false;
+  if (database !== undefined) return Boolean(seeds?.length);
+  return seeds !== undefined || !(VARIABLES["HEARSAY_DISCOVERY"] || VARIABLES["HEARSAY_JOIN"]);
 }
 
 function construct<Metadata>(options: NodeOptions<Metadata>, ports: Ports): HearsayNode<Metadata> {

@@ -5,6 +5,7 @@
  * @module
  */
 import type { HearsayNode } from "../node.ts";
+import { VARIABLES } from "../../runtime/platform/probes.ts";
 
 /**
  * The global in which Jest 30 keeps the event listeners of the current test file. Jest awaits each
@@ -19,7 +20,7 @@ let isListening = false;
 
 export function stopAfterTestFile(node: HearsayNode): void {
   const listeners = Reflect.get(globalThis, EVENT_HANDLERS) as JestListener[] | undefined;
-  if (!Array.isArray(listeners) || process.env["JEST_WORKER_ID"] === undefined) return;
+  if (!Array.isArray(listeners) || VARIABLES["JEST_WORKER_ID"] === undefined) return;
   nodes.add(node);
   // An `afterAll` hook would not work: it would run before the test file's own hooks, and cannot be
   // added during a test.

@@ -213,13 +213,11 @@ export interface Ports {
   /** Lets the host refuse, by throwing, a node whose traffic is not encrypted. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
   /**
-   * Why the host has chosen the node's `discovery`, and the error to report if that provider may
-   * not find all instances.
+   * Why the host has chosen the node's `discovery`.
    * @internal
    */
   readonly choice?: {
     readonly reason?: string;
-    readonly doubt?: HearsayError | undefined;
     /**
      * Whether `advertise` is only the host's guess, which the node may replace with a better
      * address.

@@ -4,6 +4,7 @@
  */
 import v8 from "node:v8";
 import workers from "node:worker_threads";
+import { VARIABLES } from "./probes.ts";
 
 const MIB = 1 << 20;
 const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;
@@ -14,7 +15,7 @@ const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;
  * generation small.
  */
 export function heapBytes(): number {
-  const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
+  const flags = `${VARIABLES["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
   const flagged = Number([...flags.matchAll(OLD_SPACE_FLAG)].at(-1)?.[1]);
   const oldMib = flagged || workers.resourceLimits?.maxOldGenerationSizeMb || Infinity;
   return Math.min(oldMib * MIB, v8.getHeapStatistics().heap_size_limit || Infinity);

@@ -23,6 +23,17 @@ export function probe<T>(read: () => T): T | undefined {
   }
 }
 
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+/**
+ * The environment variables. A variable that this process may not read counts as unset. Deno grants
+ * each variable separately, so the variables are read one at a time, when they are needed.
+ */
+export const VARIABLES: Variables = new Proxy(
+  {},
+  { get: (_, name: string) => probe(() => process.env[name]) },
+);
+
 /** Whether the path exists and this process is allowed to see it. */
 export function isVisible(path: string): boolean {
   return probe(() => fs.existsSync(path)) ?? false;

@@ -12,6 +12,8 @@ import { addressesOf, withNetworkDefaults } from "../../../runtime/platform/netw
 import { socketPorts } from "../../../runtime/platform/ports.ts";
 import { warnOfWeakSecret } from "../../../runtime/platform/weak-secret.ts";
 import type { SimulatedGossip } from "../api/simulated-gossip.ts";
+import { withSecret } from "../../../runtime/platform/secret-variables.ts";
+import { VARIABLES } from "../../../runtime/platform/probes.ts";
 
 export function makeProcessGossip<Tenants extends readonly Tenant[]>(
   options: GossipOptions<Tenants>,
@@ -22,12 +24,13 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
     Symbol.for("hearsay.simulator"),
   );
   if (simulated !== undefined) return simulated.createGossip(options);
-  const given = withProvider(options, (text) => providerFromText(text, "discovery", ""));
+  const secured = withSecret(options, VARIABLES);
+  const given = withProvider(secured, (text) => providerFromText(text, "discovery", ""));
   const complete = withNetworkDefaults({ ...given, ...(given.discovery && addressesOf(given)) });
   // The list of seeds decides which address family the node advertises, unless the program has set
   // `advertise`.
   const choice = { isAddressGuessed: given.advertise === undefined };
   const gossip = new GossipNode(complete, { ...socketPorts(), choice });
-  warnOfWeakSecret(options);
+  warnOfWeakSecret(secured);
   return gossip;
 }

@@ -4,7 +4,7 @@
  */
 import fs from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import type { Variables } from "./platforms.ts";
+import type { Variables } from "../../../runtime/platform/probes.ts";
 
 /** How this process was started. */
 export interface Launch {

@@ -9,7 +9,7 @@ import { keyOfSecret } from "../../../runtime/platform/secret-key.ts";
 import { applicationFolder } from "./application.ts";
 import { choose } from "./choose.ts";
 import { platformOf } from "./platforms.ts";
-import type { Variables } from "./platforms.ts";
+import type { Variables } from "../../../runtime/platform/probes.ts";
 import { testRunName } from "./test-run.ts";
 
 const HEARSAY_SECRET = "0123456789abcdef0123456789abcdef";
@@ -25,7 +25,7 @@ function chosen(env: Variables, asked: Partial<NodeOptions> = {}) {
 describe("without options", () => {
   test("a process stays on loopback, under a name of its own", () => {
     const [one, other] = [chosen({}), chosen({})];
-    expect(one).toMatchObject({ bind: "127.0.0.1:0", doubt: undefined });
+    expect(one).toMatchObject({ bind: "127.0.0.1:0" });
     expect(one.by).toContain(`this machine's processes of ${top}`);
     expect(one.name).not.toBe(other.name);
   });
@@ -63,21 +63,24 @@ describe("without options", () => {
     ["VERCEL", "cannot reach each other"],
     ["K_SERVICE", "cannot reach each other"],
     ["CLOUD_RUN_JOB", "cannot reach each other"],
-    ["CLOUD_RUN_WORKER_POOL", "set HEARSAY_DISCOVERY, such as"],
+    ["CLOUD_RUN_WORKER_POOL", "Set HEARSAY_DISCOVERY, such as"],
     ["DYNO", "cannot reach each other"],
-    ["ECS_CONTAINER_METADATA_URI_V4", "set HEARSAY_DISCOVERY, such as"],
-    ["NOMAD_ALLOC_ID", "set HEARSAY_DISCOVERY, such as"],
-  ])("with %s it says that instances stay apart", (variable, words) => {
-    const doubt = { code: "ERR_DISCOVERY", message: expect.stringContaining(words) };
-    expect(chosen({ [variable]: "1" })).toMatchObject({ bind: "127.0.0.1:0", doubt });
-    expect(chosen({ [variable]: "1", HEARSAY_DISCOVERY: "local" }).doubt).toBeUndefined();
+    ["ECS_CONTAINER_METADATA_URI_V4", "Set HEARSAY_DISCOVERY, such as"],
+    ["NOMAD_ALLOC_ID", "Set HEARSAY_DISCOVERY, such as"],
+  ])("with %s, a node starts only with a discovery setting", (variable, words) => {
+    const env = { [variable]: "1" };
+    const refusal = { code: "ERR_DISCOVERY", message: expect.stringContaining(words) };
+    expect(() => chosen(env)).toThrow(expect.objectContaining(refusal));
+    expect(chosen({ ...env, HEARSAY_DISCOVERY: "local" }).bind).toBe("127.0.0.1:0");
+    expect(chosen(env, { discovery: "local" }).bind).toBe("127.0.0.1:0");
+    expect(chosen({ ...env, VITEST_POOL_ID: "1" }).bind).toBe("127.0.0.1:0");
   });
 
-  test("a container in production warns about other containers, not about its own workers", () => {
-    expect(platformOf({ NODE_ENV: "production" }, () => true).doubt).toMatch(
-      /finds only the processes in its own container\. With several containers/u,
+  test("a container is refused only in production", () => {
+    expect(platformOf({ NODE_ENV: "production" }, () => true).refusal).toMatch(
+      /each container would run every job.*HEARSAY_DISCOVERY=local/u,
     );
-    expect(platformOf({}, () => true).doubt).toBeUndefined();
+    expect(platformOf({}, () => true).refusal).toBeUndefined();
   });
 });
 

@@ -43,14 +43,14 @@ export interface Chosen<Metadata> {
 
 type Given = Partial<NodeOptions<never>>;
 
-/** @throws HearsayError `ERR_OPTION`, `ERR_KEY` */
+/** @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_DISCOVERY` */
 export function choose<Metadata>(
   asked: Partial<NodeOptions<Metadata>>,
   launch: Launch,
 ): Chosen<Metadata> {
   const given = withVariables(asked as Given, launch.env);
   const platform = testPlatformOf(launch) ?? platformOf(launch.env, isContainer);
-  const { source, option, reason, doubt } = sourceOf(given, launch, platform);
+  const { source, option, reason } = sourceOf(given, launch, platform);
   const isLocal = source === "local";
   const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
   const providerName = discovery?.name ?? "its database";
@@ -74,7 +74,6 @@ export function choose<Metadata>(
     } as NodeOptions<Metadata>,
     choice: {
       reason,
-      doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
       isAddressGuessed: given.advertise === undefined && parseIp(platform.ip ?? "") === undefined,
       watch: (timeoutMs, report) => {
         const host = { env: launch.env, folder: folderOf(launch), isNetworked: !isLocal };
@@ -91,7 +90,6 @@ interface Source {
   /** The name of the option or variable that error messages refer to. */
   readonly option: string;
   readonly reason: string;
-  readonly doubt?: string | undefined;
 }
 
 function sourceOf(
@@ -112,7 +110,10 @@ function sourceOf(
   if (database !== undefined) {
     return { source: undefined, option: "database", reason: "the option `database` is set" };
   }
-  return { ...platform, source: platform.discovery, option: "discovery" };
+  if (platform.refusal !== undefined) {
+    throw new HearsayError("ERR_DISCOVERY", `${platform.reason}, and ${platform.refusal}`);
+  }
+  return { source: platform.discovery, option: "discovery", reason: platform.reason };
 }
 
 function providerIn(source: Source["source"], option: string): Discovery | undefined {

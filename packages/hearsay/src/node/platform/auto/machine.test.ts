@@ -31,20 +31,18 @@ test.each([
   expect(withNetworkDefaults({ name: "a", seeds, secret: false }).bind).toBe(bind);
 });
 
-test.each([
-  ["/.dockerenv", "this is a container"],
-  ["/run/.containerenv", "this is a container"],
-  ["/other", "no variable names a platform"],
-])("in production, the file %s means: %s", (file, reason) => {
-  vi.spyOn(fs, "existsSync").mockImplementation((path) => path === file);
+test.each(["/.dockerenv", "/run/.containerenv"])("in production, %s marks a container", (file) => {
   const launch = { env: { NODE_ENV: "production" }, script: undefined, cwd: import.meta.dirname };
-  expect(choose({}, launch).choice.reason).toBe(reason);
+  const exists = vi.spyOn(fs, "existsSync").mockReturnValue(false);
+  expect(choose({ secret: false }, launch).choice.reason).toBe("no variable names a platform");
+  exists.mockImplementation((path) => path === file);
+  expect(() => choose({}, launch)).toThrow(/^this is a container/u);
 });
 
-test("Render's instances without a private name are told that they stay apart", () => {
+test("Render's instances without a private name are refused", () => {
   expect(platformOf({ RENDER_SERVICE_ID: "srv-1" }, () => false)).toMatchObject({
     discovery: "local",
-    doubt: expect.stringContaining("cannot reach each other"),
+    refusal: expect.stringContaining("cannot reach each other"),
   });
 });
 

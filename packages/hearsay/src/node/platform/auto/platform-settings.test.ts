@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { createNode } from "../../../entry/index.ts";
 import { choose } from "./choose.ts";
 import { watchSettings } from "./platform-settings.ts";
-import type { Variables } from "./platforms.ts";
+import type { Variables } from "../../../runtime/platform/probes.ts";
 import { followFakeTime } from "../test/fake-time.ts";
 
 let folder: string;

@@ -10,7 +10,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { HearsayError } from "../../../core/kernel/index.ts";
-import type { Variables } from "./platforms.ts";
+import type { Variables } from "../../../runtime/platform/probes.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 
 const CHECK_INTERVAL_MS = 1000;

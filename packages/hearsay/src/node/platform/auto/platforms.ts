@@ -3,8 +3,7 @@
  * @see docs/deploy.md#other-platforms, which gives the source for each platform
  * @module
  */
-
-export type Variables = Readonly<Record<string, string | undefined>>;
+import type { Variables } from "../../../runtime/platform/probes.ts";
 
 export interface Platform {
   /** Why this platform was chosen, such as `this is Fly.io (FLY_APP_NAME)`. */
@@ -22,14 +21,14 @@ export interface Platform {
    * and where no variable shows the actual grace period.
    */
   readonly closeTimeoutMs?: number;
-  /** A warning that says why the instances may not find each other, and what to do. */
-  readonly doubt?: string;
+  /** Why a node cannot start here without a discovery setting, and what to do. */
+  readonly refusal?: string;
 }
 
 const ISOLATED =
-  "its instances cannot reach each other, so this node finds only the processes of its own instance, and each instance runs every job. Use a platform with a private network, or run one instance and set HEARSAY_DISCOVERY=local to turn this warning off";
+  'its instances cannot reach each other, so each instance would run every job. Use a platform with a private network. If you run only one instance, set HEARSAY_DISCOVERY=local, or pass `discovery: "local"`';
 const UNLISTED =
-  "nothing lists other containers, so this node finds only the processes in its own container. With several containers, each runs every job: set HEARSAY_DISCOVERY, such as to dns:NAME, or the option `discovery`. With one container, set HEARSAY_DISCOVERY=local to turn this warning off";
+  'nothing lists the other containers, so each container would run every job. Set HEARSAY_DISCOVERY, such as to dns:NAME, or pass the option `discovery` or `database`. If you run only one container, set HEARSAY_DISCOVERY=local, or pass `discovery: "local"`';
 
 type Traits = Omit<Platform, "reason" | "discovery"> & { readonly discovery?: string };
 
@@ -61,7 +60,11 @@ const PLATFORMS: readonly (readonly [
     "Render",
     (name, env) => ({ discovery: `dns:${name}`, instance: env["RENDER_INSTANCE_ID"] }),
   ],
-  ["RENDER_SERVICE_ID", "a service of Render without a private name", () => ({ doubt: ISOLATED })],
+  [
+    "RENDER_SERVICE_ID",
+    "a service of Render without a private name",
+    () => ({ refusal: ISOLATED }),
+  ],
   [
     "RAILWAY_PRIVATE_DOMAIN",
     "Railway",
@@ -85,14 +88,14 @@ const PLATFORMS: readonly (readonly [
       prefersIpv6: host.includes(":"),
     }),
   ],
-  ["ECS_CONTAINER_METADATA_URI_V4", "Amazon ECS", () => ({ doubt: UNLISTED })],
-  ["NOMAD_ALLOC_ID", "Nomad", () => ({ doubt: UNLISTED })],
-  ["AWS_LAMBDA_FUNCTION_NAME", "AWS Lambda", () => ({ doubt: ISOLATED })],
-  ["VERCEL", "Vercel", () => ({ doubt: ISOLATED })],
-  ["K_SERVICE", "Cloud Run", () => ({ doubt: ISOLATED })],
-  ["CLOUD_RUN_JOB", "a job of Cloud Run", () => ({ doubt: ISOLATED })],
-  ["CLOUD_RUN_WORKER_POOL", "a worker pool of Cloud Run", () => ({ doubt: UNLISTED })],
-  ["DYNO", "Heroku's common runtime", () => ({ doubt: ISOLATED })],
+  ["ECS_CONTAINER_METADATA_URI_V4", "Amazon ECS", () => ({ refusal: UNLISTED })],
+  ["NOMAD_ALLOC_ID", "Nomad", () => ({ refusal: UNLISTED })],
+  ["AWS_LAMBDA_FUNCTION_NAME", "AWS Lambda", () => ({ refusal: ISOLATED })],
+  ["VERCEL", "Vercel", () => ({ refusal: ISOLATED })],
+  ["K_SERVICE", "Cloud Run", () => ({ refusal: ISOLATED })],
+  ["CLOUD_RUN_JOB", "a job of Cloud Run", () => ({ refusal: ISOLATED })],
+  ["CLOUD_RUN_WORKER_POOL", "a worker pool of Cloud Run", () => ({ refusal: UNLISTED })],
+  ["DYNO", "Heroku's common runtime", () => ({ refusal: ISOLATED })],
 ];
 
 /** @param isContainer whether the process runs in a container */
@@ -102,9 +105,9 @@ export function platformOf(env: Variables, isContainer: () => boolean): Platform
     if (!value) continue;
     return { reason: `this is ${name} (${variable})`, discovery: "local", ...traits(value, env) };
   }
-  // Warn only in production, because a development container needs no warning.
+  // A development container has no other instances.
   if (env["NODE_ENV"] === "production" && isContainer()) {
-    return { reason: "this is a container", discovery: "local", doubt: UNLISTED };
+    return { reason: "this is a container", discovery: "local", refusal: UNLISTED };
   }
   return { reason: "no variable names a platform", discovery: "local" };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Variables } from "./platforms.ts";
+import type { Variables } from "../../../runtime/platform/probes.ts";
 import { testPlatformOf, testRunName } from "./test-run.ts";
 
 const launch = (env: Variables, script = "/app/main.js") => ({ env, script, cwd: "/app" });

@@ -15,6 +15,7 @@ import type { CallSite } from "./call-site.ts";
 import { Evaluations, usesGlobals } from "./evaluations.ts";
 import type { Evaluation } from "./evaluations.ts";
 import { Registrations } from "./registrations.ts";
+import { VARIABLES } from "../../../runtime/platform/probes.ts";
 
 /**
  * The key of the process-wide state, which is kept on the global object because Next.js also
@@ -44,17 +45,15 @@ interface KeptNode {
  * @throws HearsayError `ERR_OPTION`
  */
 export function reloads(): Reloads | undefined {
-  // Read the variable through `env`, because bundlers replace the literal `process.env.NODE_ENV`.
-  const { env, argv } = process;
-  if (env["NODE_ENV"] !== "development") return undefined;
-  const setting = env["HEARSAY_HOT_RELOAD"] || "true";
+  if (VARIABLES["NODE_ENV"] !== "development") return undefined;
+  const setting = VARIABLES["HEARSAY_HOT_RELOAD"] || "true";
   if (setting === "false" || setting === "0") return undefined;
   if (setting !== "true" && setting !== "1") {
     throw optionError("HEARSAY_HOT_RELOAD", "true or false", setting);
   }
   // Hot reload is off in tests: Vitest evaluates modules as Vite does, but a test resets modules in
   // order to get a new node.
-  if (testRunName({ env, script: argv[1], cwd: "" }) !== "") return undefined;
+  if (testRunName({ env: VARIABLES, script: process.argv[1], cwd: "" }) !== "") return undefined;
   return ((globalThis as { [RELOADS]?: Reloads })[RELOADS] ??= new Reloads());
 }
 
@@ -164,7 +163,7 @@ export class Reloads {
 /** Describes the options that decide which cluster a node joins. */
 function clusterOf(options: Partial<NodeOptions>): string {
   const {
-    cluster = process.env["HEARSAY_CLUSTER"],
+    cluster = VARIABLES["HEARSAY_CLUSTER"],
     label,
     secret,
     encryption,

@@ -21,6 +21,7 @@ import {
 import type { Pod } from "./kubernetes-exits.ts";
 import { Pods } from "./kubernetes-pods.ts";
 import { realTime } from "../real-time.ts";
+import { VARIABLES } from "../probes.ts";
 
 /** Options of `kubernetesDiscovery`. Inside a pod, every option has a default. */
 export interface KubernetesDiscoveryOptions extends Pick<
@@ -185,7 +186,7 @@ function isOwn({ metadata, status }: Pod, address: string): boolean {
 
 /** Does not use `HOSTNAME`, because the usual Dockerfile of Next.js sets it to 0.0.0.0. */
 function podName(): string {
-  return process.env["POD_NAME"] || os.hostname();
+  return VARIABLES["POD_NAME"] || os.hostname();
 }
 
 function selectorOf({ metadata }: Pod): string {

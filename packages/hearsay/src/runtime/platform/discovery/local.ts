@@ -26,6 +26,7 @@ import { hasExited, namespaceOf } from "../host-process.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 import { realTime } from "../real-time.ts";
+import { probe } from "../probes.ts";
 
 /**
  * The entries of other programs are deleted this long after they expired. It is a whole day, so
@@ -155,7 +156,7 @@ function entryOf(folder: string, file: string, groups: readonly string[]): Entry
  */
 function inFolder<T>(act: (folder: string) => T): T {
   const uid = process.getuid?.();
-  const folder = join(os.tmpdir(), `hearsay-${uid ?? "user"}`);
+  const folder = join(probe(() => os.tmpdir()) ?? "/tmp", `hearsay-${uid ?? "user"}`);
   const expected = `the folder ${folder}, open only to this user`;
   let remedy = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
   try {

@@ -5,12 +5,14 @@
  * @module
  */
 import fs from "node:fs";
+import { VARIABLES } from "../probes.ts";
+import type { Variables } from "../probes.ts";
 
 /** The names to query for `name`, in the order of the system's resolver. */
 export function searchedNames(
   name: string,
   resolvConf: string = readResolvConf(),
-  env: Readonly<Record<string, string | undefined>> = process.env,
+  env: Variables = VARIABLES,
 ): string[] {
   if (name.endsWith(".")) return [name];
   const lines = resolvConf.split("\n").map((line) => wordsOf(line.replace(/[#;].*/u, "")));

@@ -7,6 +7,7 @@ import type { OptionTable } from "../../../core/kernel/index.ts";
 import { ServiceFailure } from "./service-failure.ts";
 import { CLUSTER_OPTION } from "./service-options.ts";
 import { readAccountFile } from "./service-account.ts";
+import { VARIABLES } from "../probes.ts";
 
 /** Options of `kubernetesArbiter`. Inside a pod, every option has a default. */
 export interface KubernetesArbiterOptions {
@@ -81,8 +82,8 @@ export function resolveKubernetesOptions(given: KubernetesArbiterOptions): Kuber
 }
 
 function serverOfPod(): string {
-  const host = process.env["KUBERNETES_SERVICE_HOST"] ?? "";
-  const port = process.env["KUBERNETES_SERVICE_PORT"] ?? "443";
+  const host = VARIABLES["KUBERNETES_SERVICE_HOST"] ?? "";
+  const port = VARIABLES["KUBERNETES_SERVICE_PORT"] ?? "443";
   if (host !== "") return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
   throw new ServiceFailure({
     expected: "the variable KUBERNETES_SERVICE_HOST",
