@@ -58,6 +58,7 @@ export async function runOnSockets(
       secret: false,
       preset: "lan",
       tcpOnly: false,
+      closeOnSignals: false,
       transport: new MeteredTransport(meter, step.node),
       // Disable the protocols that the simulated nodes lack, because each `alive` message would
       // list their channel ids.

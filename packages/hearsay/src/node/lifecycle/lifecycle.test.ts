@@ -149,21 +149,17 @@ describe("start and stop", () => {
     expect([life.phase, [...platform.open], await ready]).toMatchObject(["closed", [], STATE]);
   });
 
-  test("the platform's doubts and findings, and a listener's exception, are reported", async () => {
-    const [doubt, finding] = [
-      new HearsayError("ERR_OPTION", "doubt"),
-      new HearsayError("ERR_STATE", "finding"),
-    ];
+  test("the platform's findings, and a listener's exception, are reported", async () => {
+    const finding = new HearsayError("ERR_STATE", "finding");
     const { life, troubles, start } = setUp(
       {},
-      { choice: { reason: "", doubt, watch: (_, report) => (report(finding), () => {}) } },
+      { choice: { reason: "", watch: (_, report) => (report(finding), () => {}) } },
     );
     life.emitter.on("ready", () => {
       throw new Error("bug");
     });
     await start();
     expect(troubles.map(({ message }) => message)).toEqual([
-      "doubt",
       "finding",
       expect.stringContaining("a listener of ready"),
     ]);
@@ -205,7 +201,7 @@ describe("signals", () => {
   const discovery = { name: "list", find: () => [] };
 
   test.for<[string, Partial<NodeOptions>, boolean | undefined]>([
-    ["not without discovery", {}, undefined],
+    ["by default without discovery", {}, true],
     ["by default with discovery", { discovery }, true],
     ["not if the option forbids it", { discovery, closeOnSignals: false }, undefined],
     ["always if the option asks for it", SIGNALS, false],

@@ -342,9 +342,9 @@ export class Lifecycle implements ShutdownNode {
   }
 
   #closeOnSignals(): void {
-    const { name, logger, closeOnSignals, closeTimeoutMs, discovery, database } = this.#options;
+    const { name, logger, closeOnSignals, closeTimeoutMs, database } = this.#options;
     const { shutdown, calls } = this;
-    if (!(closeOnSignals ?? discovery !== undefined)) return;
+    if (closeOnSignals === false) return;
     const close = (timeoutMs: number, beforeAdapters?: () => Promise<void>): void => {
       logger.info({ name }, "node closes at a signal");
       this.#close(timeoutMs, beforeAdapters);

@@ -230,7 +230,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * Whether SIGTERM and SIGINT close the node before they terminate the process. Set `false` if
    * your program calls `close()` itself. With `true`, a node of `createNode` closes even if your
    * program has its own signal listener, which must then exit the process.
-   * @default enabled with `discovery`, unless the program has its own listener
+   * @default enabled, unless the program has its own listener
    */
   readonly closeOnSignals?: boolean;
   /**

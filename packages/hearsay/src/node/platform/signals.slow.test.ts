@@ -68,12 +68,13 @@ describe.skipIf(process.platform === "win32").concurrent("closeOnSignals", () =>
   });
 });
 
-describe.skipIf(process.platform === "win32")("a node with discovery and default options", () => {
+describe.skipIf(process.platform === "win32")("a node with default options", () => {
   const program = "signalled-by-default.mjs";
   const BY_PROGRAM = ["the node has 1 member", "a closed"];
 
   test.each<[claim: string, traits: string, lines: string[], end: unknown]>([
     ["closes, and the signal terminates the process", "", ["a closed"], "SIGTERM"],
+    ["closes also without discovery", "no-discovery", ["a closed"], "SIGTERM"],
     ["stays open with closeOnSignals: false", "off", [], "SIGTERM"],
     [
       "closes together with the node of a second copy",

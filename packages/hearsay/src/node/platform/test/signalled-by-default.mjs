@@ -16,6 +16,7 @@ async function start(name, create = createNode) {
     secret: false,
     discovery: { name: "test", find: async () => (has("not-ready") ? new Promise(() => {}) : []) },
     closeTimeoutMs: 3_600_000,
+    ...(has("no-discovery") && { discovery: undefined }),
     ...(has("explicit") && { closeOnSignals: true }),
     ...(has("off") && { closeOnSignals: false }),
   });
