@@ -170,7 +170,8 @@ export const RPC_COMMANDS: ReadonlyMap<string, RpcCommand> = new Map(Object.entr
  */
 async function joinAll(node: HearsayNode, given: readonly string[]): Promise<number> {
   const targets = [...new Set(given.map(seedAddress))];
-  const contacted = new Set<string>();
+  // Serf counts its own address as joined, also if no other address responds.
+  const contacted = new Set(targets.filter((target) => target === node.address));
   let trouble = "";
   for (let at = 0; at < targets.length; at += JOINED_AT_ONCE) {
     await nextTurn();

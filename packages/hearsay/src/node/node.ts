@@ -212,7 +212,7 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Joins a cluster by exchanging state with the given members, which merges their cluster with
-   * this node's cluster.
+   * this node's cluster. As in Serf, a join with only the node's own address succeeds.
    * @param targets addresses as `host[:port]`; a host name is resolved to all of its addresses
    * @param options a `signal` cancels the wait, but the join continues
    * @returns the members that answered, and those that did not
@@ -230,6 +230,8 @@ export class HearsayNode<Metadata = unknown> {
       const result = await (seedPorts?.join(addresses, join) ?? join(addresses));
       const failed = [...unresolved, ...result.failed];
       if (result.contacted.length > 0) return { contacted: result.contacted, failed };
+      // The protocol skips the node's own address, so nothing was tried and nothing failed.
+      if (addresses.length > 0 && failed.length === 0) return { contacted: [this.address], failed };
       const reasons = failed.map(describeFailure).join("; ");
       throw new HearsayError("ERR_JOIN", `no member answered (${reasons || "no address given"})`, {
         expected: "an address of a running member",

@@ -289,6 +289,12 @@ describe("what the caller does wrong has a code", () => {
     await expect(a.join([])).rejects.toMatchObject({ code: "ERR_JOIN" });
   });
 
+  test("a join with only the node's own address succeeds, but hides no silent member", async () => {
+    const a = await start("a");
+    expect(await a.join(a.address)).toEqual({ contacted: [a.address], failed: [] });
+    await expect(a.join([a.address, "127.0.0.1:9"])).rejects.toMatchObject({ code: "ERR_JOIN" });
+  });
+
   test("messages that do not fit, or go nowhere", async () => {
     const a = await start("a");
     await expect(a.send("b", bytes("x"))).rejects.toMatchObject({ code: "ERR_UNKNOWN_MEMBER" });
