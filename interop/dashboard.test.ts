@@ -267,8 +267,8 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
 
   it("compares its list with those of hearsay and Serf, and changes no member", async () => {
     const key = "EREREREREREREREREREREQ==";
-    const a = await start("a", "--encrypt", key);
-    await start("b", "--encrypt", key);
+    const a = await start("a", "--encrypt", key, "--http-open");
+    await start("b", "--encrypt", key, "--http-open");
     const serf = lacksSerf
       ? undefined
       : await SerfAgent.start("s", {}, `-encrypt=${key}`, `-join=${a.address}`);

@@ -39,7 +39,8 @@ class Ward {
 
   /** With Node's options before the command. */
   async agentWith(engine: readonly string[], ...more: string[]): Promise<HearsayCommand> {
-    const own = ["--name", "a", "--bind", this.#bind(0)];
+    const open = more.includes("--encrypt") ? ["--http-open"] : ["--secret", "false"];
+    const own = ["--name", "a", "--bind", this.#bind(0), ...open];
     const agent = this.#hearsay(...engine, "agent", ...own, "--log-level", "silent", ...more);
     await until("the agent has started", 10_000, () => agent.stdout.includes("7946"));
     return agent;

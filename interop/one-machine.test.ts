@@ -169,7 +169,7 @@ test("an agent finds a node by a file, with the same secret", async () => {
   await node.start();
   const file = join(newFolder(), "members.txt");
   writeFileSync(file, `${node.address}\n`);
-  const ports = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
+  const ports = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--http-open"];
   writeFileSync(`${file}.secret`, `${secret}\n`);
   const finding = ["--discovery", `file:${file}`, "--secret-file", `${file}.secret`];
   const agent = new HearsayCommand((...line) => line, "agent", "--name", "a", ...ports, ...finding);

@@ -84,12 +84,13 @@ describe.skipIf(lacksPostgres())("recipes", DEPLOYMENT, () => {
     const [port, gossip, http] = await Promise.all([freePort(), freePort(), freePort()]);
     const step = (title: string): string =>
       blockOf("recipes/backup", title).replaceAll("3001", `${port}`).replace("7947", `${gossip}`);
-    const api = { HEARSAY_HTTP: `127.0.0.1:${http}` };
+    const api = { HEARSAY_HTTP: `127.0.0.1:${http}`, HEARSAY_HTTP_TOKEN_FILE: "agent.token" };
     const stored = async () => (await ask({ door: { port } }, "GET /settings/rehearsal")).body;
     const serves = (body: string) => until(body, START_MS, async () => (await stored()) === body);
 
     const variables = { PORT: `${port}`, HEARSAY_NAME: "server", HEARSAY_BIND: "0.0.0.0:0" };
     await start("exec node main.mjs", variables).logs("serving");
+    await run(step("Make a token"));
     const agent = start(step("Start the agent"), api);
     await agent.logs("is up");
     await until("the agent shows the server and its key", START_MS, async () => {

@@ -112,7 +112,7 @@ test("the search finds a secret in every encoding", () => {
 });
 
 describe("a mistake is refused without showing the secret", () => {
-  const CHECK = ["agent", "--check"];
+  const CHECK = ["agent", "--check", "--http-open"];
   const RANDOM = [SECRET, TOKEN, RPC_AUTH, DATABASE];
 
   /** Each command with its usage line and help, subcommands included. */

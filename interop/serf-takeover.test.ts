@@ -132,8 +132,8 @@ describe.skipIf(lacksSerf)("with the files of Serf's agent", () => {
     const ours = async (name: string, at: number, cluster: string): Promise<void> => {
       const bind = `${network.address(at)}:7946`;
       const flags = [`--name=${name}`, `--bind=${bind}`, "--preset=local", "--log-level=error"];
-      const discover = `--discover=${cluster}`;
-      const agent = started(new HearsayCommand(network.within(at), "agent", ...flags, discover));
+      const discover = [`--discover=${cluster}`, "--secret=false"];
+      const agent = started(new HearsayCommand(network.within(at), "agent", ...flags, ...discover));
       await until(`${name} runs`, 30_000, () => agent.stdout.includes(bind));
     };
     const seesOnly = (agent: SerfAgent, ...names: string[]): Promise<number> => {

@@ -75,7 +75,8 @@ function swarm({ onTestFinished }: TestContext, count: number) {
     setHosts,
     node: (at: number, variables: Record<string, string> = DISCOVERY, options: object = {}) =>
       run(at, ["--input-type=module", "--eval", PROGRAM, JSON.stringify(options)], variables),
-    agent: (at: number, ...flags: string[]) => run(at, [AGENT, "agent", ...flags], {}),
+    agent: (at: number, ...flags: string[]) =>
+      run(at, [AGENT, "agent", "--http-open", ...flags], {}),
   };
 }
 

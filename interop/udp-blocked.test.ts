@@ -34,7 +34,15 @@ test.runIf(isNightly && !lacksNamespaces)(
       running.push(node);
       await until("the node has started", 10_000, () => node.address !== undefined);
       const own = ["--name", "agent", "--bind", `${network.address(1)}:7946`, "--preset", "local"];
-      const agent = hearsay("agent", ...own, "--join", bind, "--log-level", "silent");
+      const agent = hearsay(
+        "agent",
+        ...own,
+        "--secret=false",
+        "--join",
+        bind,
+        "--log-level",
+        "silent",
+      );
       await until("the agent has started", 10_000, () => agent.stdout.includes("7946"));
       // It must join first: a monitor begins with the present members.
       await until("the node sees the agent", 10_000, async () => {

@@ -75,6 +75,8 @@ export class FullAgent {
       rpc,
       "--encrypt",
       KEY,
+      "--http-open",
+      "--rpc-open",
       "--coordinates",
       "--ready-json",
     ];

@@ -222,7 +222,7 @@ export class OperatorsMachine {
   #flags({ name, join, key = KEY }: StartOptions): string[] {
     const place = ["--name", name, "--bind", `${this.address}:7946`];
     const seeds = join === undefined ? [] : ["--join", `${join.address}:7946`];
-    return [...place, ...seeds, "--encrypt", key, "--snapshots", "/mnt"];
+    return [...place, ...seeds, "--encrypt", key, "--http-open", "--snapshots", "/mnt"];
   }
 
   /** The first words of each message, without reasons and cures. */

@@ -72,7 +72,7 @@ describe("the command line", () => {
     ["members --zzz", "hearsay: unknown option '--zzz'; see --help\n"],
     ["agent --preset x", 'hearsay: --preset: expected one of lan, wan, local, got "x"\n'],
     [
-      "agent --advertise x",
+      "agent --secret false --advertise x",
       'hearsay: --advertise: expected an IP address that others reach, with a port, such as 10.0.0.7:7946, got "x"\n',
     ],
     [
@@ -84,7 +84,7 @@ describe("the command line", () => {
       'hearsay: --allow: expected a range such as 10.0.0.0/8 or fd00::/8, got "x"\n',
     ],
     [
-      `agent --encrypt ${Array.from({ length: 17 }, () => FAKE_KEY).join(",")}`,
+      `agent --http-open --encrypt ${Array.from({ length: 17 }, () => FAKE_KEY).join(",")}`,
       "hearsay: --encrypt: expected an array of 1 to 16 keys, the one to encrypt with first\n",
     ],
     [

@@ -32,7 +32,7 @@ import { yieldName } from "../serf/name-vote.ts";
 import { Takeover } from "./takeover.ts";
 import { serveRpc } from "../serf/rpc-server.ts";
 import type { RpcServer } from "../serf/rpc-server.ts";
-import { readCredentials, unencryptedWarnings } from "./credentials.ts";
+import { readCredentials } from "./credentials.ts";
 import type { Credentials } from "./credentials.ts";
 import { openDatabase, openDurableMaps } from "./database.ts";
 import type { AgentDatabase } from "./database.ts";
@@ -46,6 +46,7 @@ import { RecordingFile } from "./recording-file.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import { reportReady } from "./readiness.ts";
 import { Reloading } from "./reloading.ts";
+import { watchSnapshots } from "./last-snapshots.ts";
 import { Signals } from "./signals.ts";
 import { withAddresses } from "../configuration/host-names.ts";
 import { formatHostPort, isLoopback } from "../configuration/host-port.ts";
@@ -137,6 +138,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     throw optionMessage(error, { flags, env, file }) ?? error;
   }
   const whyNoWrites = watchGossipSeeds(node);
+  const hasSavedMaps = watchSnapshots(node);
   const memberLog = new MemberLog(logger);
   memberLog.follow(node);
   takeover.follow(node);
@@ -199,6 +201,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   });
   let rpc: RpcServer | undefined;
   let hasLeft = false;
+  let hasSavedMembers: boolean;
   const applied = { node: tagged, logger, shown, eventHandlers };
   const reread = (): AgentSettings => {
     const fresh = agentConfig(flags, env, reader);
@@ -208,8 +211,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const reloading = new Reloading(settings, reread, applied);
   try {
     const ofFile = [...(file?.warnings ?? []), ...(file?.notices ?? [])];
-    const ofGossip = unencryptedWarnings(placed, credentials);
-    for (const warning of [...warnings, ...ofGossip, ...ofFile]) logger.warn(warning);
+    for (const warning of [...warnings, ...ofFile]) logger.warn(warning);
     if (!(await start(node, signals))) return EXIT.ok;
     await takeover.resume(node);
     if (settings.replay) await node.serf.replay();
@@ -239,13 +241,11 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const maps = hasLeft ? [] : await node.handOverMaps(HAND_OVER_MS);
     if (maps.length > 0)
       logger.warn({ maps }, "no other replica has confirmed the hand-over of these maps");
-    // Serf's agent exits with this status, and services that restart on failure rely on it.
-    return isSerfs && !hasLeft ? EXIT.failed : EXIT.ok;
   } finally {
     await rpc?.close();
     events.close();
     eventHandlers.close();
-    takeover.close(hasLeft);
+    hasSavedMembers = takeover.close(hasLeft);
     await node.stop();
     postgres?.close();
     memberLog.close();
@@ -253,6 +253,14 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     recordingFile?.close();
     await http.close(HTTP_GRACE_MS);
   }
+  if (!hasSavedMaps() || !hasSavedMembers) {
+    const path = hasSavedMaps() ? settings.serfSnapshot : settings.snapshots;
+    throw new CommandError(
+      `the last snapshot was not saved in ${path}, so a restart would miss the latest changes; fix the cause that the log names (ERR_SNAPSHOT)`,
+    );
+  }
+  // Serf's agent exits with this status, and services that restart on failure rely on it.
+  return isSerfs && !hasLeft ? EXIT.failed : EXIT.ok;
 }
 
 /**

@@ -42,7 +42,11 @@ beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "hearsay-bad-"))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
 async function check(args: readonly string[], env: Record<string, string> = {}) {
-  const terminal = new MemoryTerminal(env);
+  const terminal = new MemoryTerminal({
+    HEARSAY_BIND: "127.0.0.1",
+    HEARSAY_HTTP_OPEN: "true",
+    ...env,
+  });
   const status = await runCommand(["agent", "--check", ...args], terminal);
   return [status, terminal.stdout.text + terminal.stderr.text];
 }

@@ -92,8 +92,8 @@ it("reads our own configuration, and has the warnings of a start", async () => {
   const config = { tcpOnly: true, label: "x", httpToken: "0123456789abcdef", tagsFile: "DIR/no/t" };
   const { status, stdout } = await check("--config=DIR/a.json", config, { HEARSAY_ENCRYPT: "" });
   expect(status).toBe(0);
-  expect(stdout).toMatch(/0\.0\.0\.0:7946 +TCP +gossip, not encrypted\n.*needs its token\n\n/u);
-  expect(stdout).toMatch(/Warnings:\n.*HEARSAY_ENCRYPT is empty.*\n.*gossip port needs no key/u);
+  expect(stdout).toMatch(/127\.0\.0\.1:7946 +TCP +gossip, not encrypted\n.*needs its token\n\n/u);
+  expect(stdout).toMatch(/Warnings:\n.*HEARSAY_ENCRYPT is empty.*\n.*only on loopback/u);
   expect(stdout).toMatch(/changes of tags will fail.*no --label.*SIGTERM/su);
 });
 
@@ -110,20 +110,20 @@ it.skipIf(process.platform === "win32")("names files that it cannot keep or prot
 it.each([
   [`-tag=k=${"x".repeat(505)}`, 0, ""],
   [`-tag=k=${"x".repeat(506)}`, 2, "expected tags of at most 512 bytes encoded, got 513 bytes"],
-  [`--max-packet-bytes=256 --encrypt=${KEY}`, 0, ""],
+  [`--max-packet-bytes=256 --encrypt=${KEY} --http-open`, 0, ""],
   ["--max-packet-bytes=65000", 0, ""],
   ["--max-packet-bytes=255", 2, "--max-packet-bytes: expected a whole number in 256..65000"],
   [`--max-packet-bytes=256 --label=${"x".repeat(200)}`, 2, "--max-packet-bytes: expected"],
   ["--allow=all", 2, "--allow: expected"],
   ["-event-handler=member-jion=x", 2, "member-jion"],
   ["--keyring=DIR/none", 2, "none does not exist"],
-  [`--keyring=DIR/no/keys --encrypt=${KEY}`, 1, "--keyring: cannot write"],
+  [`--keyring=DIR/no/keys --encrypt=${KEY} --http-open`, 1, "--keyring: cannot write"],
   ["--record=DIR/no/r", 1, "--record: cannot write"],
   ["--record=DIR", 1, "name a file"],
-  ["--serf-snapshot=DIR", 1, "--serf-snapshot: cannot read"],
-  ["--bind=203.0.113.77:1", 1, "--bind: this machine has no address 203.0.113.77"],
-  ["--http=127.0.0.1:7946", 1, "--http: --bind already uses 0.0.0.0:7946"],
-  ["--discover=a --discover-interface=none0", 2, "--discover-interface: expected"],
+  ["--serf-snapshot=DIR --secret=false", 1, "--serf-snapshot: cannot read"],
+  ["--bind=203.0.113.77:1 --secret=false", 1, "--bind: this machine has no address 203.0.113.77"],
+  ["--http=127.0.0.1:7946 --secret=false", 1, "--http: --bind already uses 0.0.0.0:7946"],
+  ["--discover=a --discover-interface=none0 --secret=false", 2, "--discover-interface: expected"],
 ])("case %# ends with the status of a start", async (line, expected, message) => {
   const { status, stdout, stderr } = await check(line);
   expect(status, stderr).toBe(expected);
@@ -151,12 +151,15 @@ it("accepts a database from a flag, a variable, a file and the configuration", a
 it.each([
   ["--database mysql://me:hunter2@db", "expected a URL such as postgres://"],
   ["--database postgres://me:12/hunter2@db", "percent-encoded"],
-  ["--database postgres://me:hunter2@db:port/shop", "expected a URL such as postgres://"],
-  [`--database ${DATABASE}?sslrootcert=DIR/missing`, "missing: ENOENT"],
+  [
+    "--database postgres://me:hunter2@db:port/shop --secret=false",
+    "expected a URL such as postgres://",
+  ],
+  [`--database ${DATABASE}?sslrootcert=DIR/missing --secret=false`, "missing: ENOENT"],
   [`--database-file ${DATABASE}`, "got a URL"],
   ["--database-file DIR/a.json", "expected a URL such as postgres://"],
   [`--database ${DATABASE}`, "HEARSAY_SECRET"],
-  [`--database ${DATABASE} --database-schema a'b`, "--database-schema: expected"],
+  [`--database ${DATABASE} --database-schema a'b --secret=false`, "--database-schema: expected"],
   ["--durable-map flags", "a database as well"],
 ])("refuses %s without showing the password", async (line, args) => {
   const { status, stdout, stderr } = await check(line, { database: DATABASE });

@@ -3,14 +3,18 @@ import { agentSettings } from "../configuration/agent-settings.ts";
 import { clientSettings } from "../configuration/client-settings.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import { readToken } from "../secrets/token.ts";
-import { readCredentials, unencryptedWarnings } from "./credentials.ts";
+import { readCredentials } from "./credentials.ts";
 
 const KEY = "EREREREREREREREREREREQ==";
 const TOKEN = "0123456789abcdef";
 const RPC = { rpcAddr: "127.0.0.1:7373" };
 
 function credentials(flags: Flags, env: Record<string, string> = {}) {
-  return readCredentials(agentSettings(flags, env), undefined, env);
+  return readCredentials(
+    agentSettings({ bind: "127.0.0.1", httpOpen: true, ...flags }, env),
+    undefined,
+    env,
+  );
 }
 
 describe("the token of the HTTP API", () => {
@@ -38,24 +42,11 @@ describe("the token of the HTTP API", () => {
   });
 });
 
-it.each<[Flags, string[]]>([
-  [RPC, []],
-  [{ encrypt: [KEY] }, ["the HTTP API"]],
-  [{ secret: TOKEN + TOKEN, ...RPC }, ["the HTTP API", "Serf's RPC port"]],
-  [{ httpToken: TOKEN, ...RPC }, ["the gossip port", "Serf's RPC port"]],
-  [{ rpcAuth: "sesame", ...RPC }, ["the gossip port"]],
-  [{ encrypt: [KEY], httpToken: TOKEN, verifyIncoming: "false" }, ["the gossip port"]],
-  [{ encrypt: [KEY], httpToken: TOKEN }, []],
-  [{ encrypt: [KEY], rpcAuth: "sesame", ...RPC }, []],
-])("with %j, the ports without a key beside one with a key are %j", (flags, open) => {
-  const { warnings } = credentials(flags);
-  expect(warnings.map((warning) => warning.split(" needs no key, although")[0])).toEqual(open);
-});
-
 it.each<[Flags, RegExp]>([
   [{}, /^not encrypted$/u],
   [{ secret: "false" }, /^not encrypted$/u],
-  [{ secret: TOKEN + TOKEN }, /^encrypted$/u],
+  [{ secret: TOKEN + TOKEN }, /^encrypted, and every connection needs the handshake$/u],
+  [{ secret: TOKEN + TOKEN, requireHandshake: "false" }, /^encrypted$/u],
   [{ encrypt: [KEY] }, /^encrypted$/u],
   [{ encrypt: [KEY], verifyIncoming: "false" }, /^encrypted, but also accepted without/u],
   [{ encrypt: [KEY], verifyOutgoing: "false" }, /^not encrypted by this agent/u],
@@ -106,18 +97,4 @@ describe("variables", () => {
     };
     expect(credentials({}, env).warnings).toEqual([]);
   });
-});
-
-it.each<[Flags, number]>([
-  [{}, 1],
-  [{ httpToken: TOKEN }, 1],
-  [{ encrypt: [KEY], httpToken: TOKEN, verifyOutgoing: "false" }, 1],
-  [{ encrypt: [KEY], httpToken: TOKEN }, 0],
-  [{ secret: "false" }, 0],
-  [{ bind: "127.0.0.1" }, 0],
-])("with %j, unencrypted gossip causes %i warnings", (flags, count) => {
-  const read = credentials(flags);
-  expect([...read.warnings, ...unencryptedWarnings(agentSettings(flags, {}), read)]).toEqual(
-    Array.from({ length: count }, () => expect.stringContaining("gossip")),
-  );
 });

@@ -84,12 +84,12 @@ describe("the systemd unit", () => {
     expect(Number(/^MemoryHigh=(\d+)M$/mu.exec(text)?.[1])).toBeGreaterThanOrEqual(Number(limit));
   });
 
-  it("hands over the key, and runs with the configuration of docs/agent.md", () => {
+  it("hands over the key and the token, and runs with the configuration of docs/agent.md", () => {
     const docs = readFileSync(new URL("../docs/agent.md", DEPLOY), "utf8");
     const [, json = ""] = /```json\n(.*?)```/su.exec(docs) ?? [];
     const config = join(mkdtempSync(join(tmpdir(), "hearsay-unit-")), "hearsay.json");
     writeFileSync(config, json);
-    const set = [...text.matchAll(/^#?Environment=(\w+)=\/run\/credentials\/%n\/(\S+)$/gmu)];
+    const set = [...text.matchAll(/^Environment=(\w+)=\/run\/credentials\/%n\/(\S+)$/gmu)];
     expect(set.map(([, variable]) => variable)).toHaveLength(2);
     for (const [, , file] of set) expect(text).toContain(`LoadCredential=${file}:/etc/hearsay/`);
     const env = Object.fromEntries(set.map(([, variable, file]) => [variable, `/run/x/${file}`]));

@@ -58,10 +58,10 @@ export function nodeOptions(
       coordinates: settings.coordinates || settings.rpcAddr !== undefined,
     },
     membership: file?.node?.membership ?? {},
-    // `false` suppresses the node's warning, because the agent warns in its own log. With
-    // discovery, the node still requires a secret.
+    // `checkOpenPorts` has already decided whether gossip may be plain. With discovery, the node
+    // requires a secret also of an agent that has Serf's flags.
     secret: secret ?? (keys.length === 0 && usesDiscovery(settings) ? undefined : false),
-    requireHandshake: settings.requireHandshake,
+    ...(settings.requireHandshake !== undefined && { requireHandshake: settings.requireHandshake }),
     ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
     ...(cluster !== undefined && { cluster }),
     ...(label !== undefined && { label }),

@@ -27,7 +27,7 @@ async function agent(name: string, ...more: string[]) {
   const at = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--preset", "local"];
   const file = join(folder, `${name}.recording`);
   const args = ["agent", "--name", name, ...at, "--ready-json", "--record", file, ...more];
-  const command = new Command(args, { HEARSAY_ENCRYPT: KEY });
+  const command = new Command(args, { HEARSAY_ENCRYPT: KEY, HEARSAY_HTTP_OPEN: "true" });
   commands.push(command);
   await command.shows(/\n/u);
   return { command, file, ready: JSON.parse(command.stdout) as Ready };

@@ -96,6 +96,6 @@ const APPLIED: ReadonlySet<string> = new Set([
 function needsRestart(old: AgentSettings, fresh: AgentSettings): string[] {
   const keys = Object.keys({ ...old, ...fresh }) as (keyof AgentSettings)[];
   return keys
-    .filter((key) => !APPLIED.has(key))
+    .filter((key) => key !== "isBare" && !APPLIED.has(key))
     .filter((key) => JSON.stringify(old[key]) !== JSON.stringify(fresh[key]));
 }

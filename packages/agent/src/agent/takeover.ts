@@ -61,8 +61,9 @@ export class Takeover {
     this.#discovery = discover(cluster, discoverInterface, node, this.#logger);
   }
 
-  close(hasLeft: boolean): void {
+  /** @returns whether the snapshot, if there is one, is up to date */
+  close(hasLeft: boolean): boolean {
     this.#discovery?.close();
-    this.#snapshot?.close(hasLeft);
+    return this.#snapshot?.close(hasLeft) ?? true;
   }
 }

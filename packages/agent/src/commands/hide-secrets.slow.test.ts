@@ -59,7 +59,11 @@ test(
       expect(output).not.toContain("marked-");
     }
     expect(outputs[1]).toMatch(/^HEARSAY_FENCING_TOKEN=\d+$/mu);
-    expect(await outputOf(["lock", "x", "--", "env"])).toContain(SECRETS.HEARSAY_SECRET);
+    const byDefault = await outputOf(["lock", "x", "--", "env"]);
+    expect(byDefault).toContain(SECRETS.HEARSAY_HTTP_TOKEN);
+    expect(byDefault).not.toContain(SECRETS.HEARSAY_SECRET);
+    const shown = await outputOf(["lock", "x", "--", "env"], { HEARSAY_HIDE_SECRETS: "false" });
+    expect(shown).toContain(SECRETS.HEARSAY_SECRET);
 
     // A program that calls hearsay needs a token of its own.
     const members = ["lock", "x", "--hide-secrets", "--", process.execPath, PROGRAM, "members"];

@@ -11,17 +11,18 @@ export const HIDE_SECRETS_OPTIONS = [
     key: "hideSecrets",
     flags: "--hide-secrets",
     variable: "HEARSAY_HIDE_SECRETS",
-    description: "remove hearsay's secrets, keys and tokens from the environment of the program",
+    description:
+      "also remove tokens and the database URL from the program's environment; false in the variable removes nothing (default: remove the cluster's secret and keys)",
   },
 ] as const satisfies readonly OptionSpec[];
 
 /** @throws UsageError */
 export async function programEnvironment(flags: Flags, env: Environment): Promise<Environment> {
-  const [{ parseOptions }, { one, ON_OFF }, { childEnvironment }] = await Promise.all([
+  const [{ parseOptions }, { atMostOne, ON_OFF }, { childEnvironment }] = await Promise.all([
     import("../configuration/option-sources.ts"),
     import("../configuration/rules.ts"),
     import("../configuration/child-environment.ts"),
   ]);
-  const fields = { hideSecrets: one(ON_OFF, false) };
+  const fields = { hideSecrets: atMostOne(ON_OFF) };
   return childEnvironment(env, parseOptions(fields, HIDE_SECRETS_OPTIONS, { flags, env }));
 }

@@ -33,7 +33,7 @@ interface Agent {
 /** The key goes through the environment, as it should. */
 async function startAgent(name: string, key: string, ...more: string[]): Promise<Agent> {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
-  const common = ["--ready-json", "--log-level", "debug", "--label", "dc1"];
+  const common = ["--ready-json", "--log-level", "debug", "--label", "dc1", "--http-open"];
   const process = new Command(["agent", ...own, ...common, ...more], { HEARSAY_ENCRYPT: key });
   commands.push(process);
   await process.shows(/\n/u);

@@ -50,7 +50,7 @@ export const AGENT_OPTIONS = [
     flags: "--bind <host:port>",
     variable: "HEARSAY_BIND",
     description:
-      "address to listen on for UDP and TCP; port 0 picks a free port, and [::] accepts IPv6 and IPv4; a host name is resolved once, at startup, preferring IPv4 (default: 0.0.0.0:7946)",
+      "address to listen on for UDP and TCP; port 0 picks a free port, and [::] accepts IPv6 and IPv4; a host name is resolved once, at startup, preferring IPv4 (default: 0.0.0.0:7946, or 127.0.0.1:7946 without a secret, keys, remote seeds or discovery)",
   },
   {
     key: "advertise",
@@ -129,7 +129,7 @@ export const AGENT_OPTIONS = [
     flags: "--secret <text>",
     variable: "HEARSAY_SECRET",
     description:
-      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; false on a trusted network, which --discovery and --database need without a secret; prefer the variable",
+      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; an address other than loopback needs a secret, keys, or false for a trusted network; prefer the variable",
     secret: true,
   },
   {
@@ -179,7 +179,7 @@ export const AGENT_OPTIONS = [
     flags: "--require-handshake",
     variable: "HEARSAY_REQUIRE_HANDSHAKE",
     description:
-      "refuse connections without a handshake, such as those of Serf and memberlist, which can be replayed; needs a secret or keys",
+      "refuse connections without a handshake, such as those of Serf and memberlist, which can be replayed; needs a secret or keys; false in the variable turns it off (default: on with a secret)",
   },
   {
     key: "cluster",
@@ -232,7 +232,7 @@ export const AGENT_OPTIONS = [
     key: "http",
     flags: "--http <host:port>",
     variable: "HEARSAY_HTTP",
-    description: `address of the HTTP API; an address other than loopback requires a token; port 0 picks a free port, and [::] accepts IPv4 and, if the host has it, IPv6 (default: ${DEFAULT_HTTP})`,
+    description: `address of the HTTP API; a token is required beyond loopback, and in an encrypted cluster; port 0 picks a free port, and [::] accepts IPv4 and, if the host has it, IPv6 (default: ${DEFAULT_HTTP})`,
   },
   {
     ...TOKEN_OPTIONS[0],
@@ -276,6 +276,13 @@ export const AGENT_OPTIONS = [
     list: true,
   },
   {
+    key: "httpOpen",
+    flags: "--http-open",
+    variable: "HEARSAY_HTTP_OPEN",
+    description:
+      "let every user of this machine use the HTTP API without a token, although the cluster has a secret or keys",
+  },
+  {
     key: "httpOpenMetrics",
     flags: "--http-open-metrics",
     variable: "HEARSAY_HTTP_OPEN_METRICS",
@@ -292,7 +299,7 @@ export const AGENT_OPTIONS = [
     flags: "--rpc-addr <host:port>",
     variable: "HEARSAY_RPC_ADDR",
     description:
-      "address of the RPC port for Serf's command line, such as 127.0.0.1:7373; an address other than loopback requires --rpc-auth (default: none)",
+      "address of the RPC port for Serf's command line, such as 127.0.0.1:7373; --rpc-auth is required beyond loopback, and in an encrypted cluster (default: none)",
   },
   {
     key: "rpcAuth",
@@ -387,7 +394,7 @@ export const AGENT_OPTIONS = [
     flags: "--hide-secrets",
     variable: "HEARSAY_HIDE_SECRETS",
     description:
-      "remove hearsay's secrets, keys and tokens from the environment of scripts of --event-handler",
+      "also remove tokens and the database URL from the environment of event handlers; false in the variable removes nothing (default: remove the cluster's secret and keys)",
   },
   {
     key: "readyMembers",

@@ -128,7 +128,7 @@ const AGENT_FIELDS = {
    */
   verifyIncoming: atMostOne(ON_OFF),
   verifyOutgoing: atMostOne(ON_OFF),
-  requireHandshake: off,
+  requireHandshake: atMostOne(ON_OFF),
   cluster: atMostOne(CLUSTER),
   label: atMostOne(LABEL),
   allow: several(ANY_TEXT),
@@ -144,6 +144,7 @@ const AGENT_FIELDS = {
   httpReadToken: atMostOne(textThat(TOKEN_RULE, isToken)),
   httpReadTokenFile: atMostOne(ANY_TEXT),
   httpHost: several(textThat("a host name, such as agent.example", (text) => HTTP_NAME.test(text))),
+  httpOpen: off,
   httpOpenMetrics: off,
   httpRate: one(wholeNumber(HTTP_RATE), DEFAULT_HTTP_RATE),
   rpcAddr: atMostOne(hostPort("127.0.0.1:7373")),
@@ -160,7 +161,7 @@ const AGENT_FIELDS = {
   yieldName: off,
   eventHandler: several(textThat("a script, optionally preceded by its event types", NOT_EMPTY)),
   eventHandlerTimeout: one(wholeNumber(HANDLER_SECONDS), DEFAULT_HANDLER_SECONDS),
-  hideSecrets: off,
+  hideSecrets: atMostOne(ON_OFF),
   readyMembers: one(wholeNumber(READY_MEMBERS), 1),
   record: atMostOne(textThat("the path of a file", NOT_EMPTY)),
   recordBytes: atMostOne(wholeNumber(RECORD_BYTES)),
@@ -179,7 +180,10 @@ const AGENT_FIELDS = {
  */
 export const SERF_FLAGS = "serfFlags";
 
-export type AgentSettings = Settings<typeof AGENT_FIELDS>;
+export type AgentSettings = Settings<typeof AGENT_FIELDS> & {
+  /** Whether the agent listens on loopback because it has no option that concerns the network. */
+  readonly isBare?: boolean;
+};
 
 /**
  * The contents of the configuration files: the options and, with `--serf-config`, the Serf settings
@@ -192,15 +196,41 @@ export type AgentConfig = ConfigFile &
 export function agentSettings(
   flags: Flags,
   env: Environment,
-  file?: ConfigFile | undefined,
+  file?: AgentConfig | undefined,
 ): AgentSettings {
   const sources = { flags, env, file };
   const settings = parseOptions(AGENT_FIELDS, AGENT_OPTIONS, sources);
   const unmet = unmetRequirementOf(settings);
-  if (unmet === undefined) return settings;
+  if (unmet === undefined) {
+    const isBare = file?.node === undefined && !needsNetwork(settings, sources);
+    return isBare
+      ? { ...settings, isBare, bind: { ...settings.bind, host: "127.0.0.1" } }
+      : settings;
+  }
   const option = AGENT_OPTIONS.find(({ key }) => key === unmet.key) as OptionSpec;
   throw invalidOption(option, sources, unmet.rule, givenValue(option, sources));
 }
+
+/** An agent that needs no network listens on loopback, unless it has Serf's flags or files. */
+function needsNetwork({ join }: AgentSettings, sources: OptionSources): boolean {
+  const isLocal = join.every((seed) => isLoopback(splitHostPort(seed)?.host ?? ""));
+  return !isLocal || NETWORK_OPTIONS.some((key) => hasOption(key, sources));
+}
+
+const NETWORK_OPTIONS = [
+  "bind",
+  "advertise",
+  "discovery",
+  "discover",
+  "serfSnapshot",
+  "database",
+  "databaseFile",
+  "secret",
+  "secretFile",
+  "encrypt",
+  "encryptFile",
+  "keyring",
+] as const;
 
 const LOOPBACK_RULE =
   "a loopback address such as 127.0.0.1:7980, or a token from --http-token-file or HEARSAY_HTTP_TOKEN";

@@ -17,6 +17,14 @@ test("every variable whose name suggests a secret is hidden, and no other", () =
   );
 });
 
+test("by default, only the cluster's secret and keys are hidden", () => {
+  const kept = { HEARSAY_HTTP_TOKEN: "a", SERF_RPC_AUTH: "b", HEARSAY_SECRET_FILE: "c" };
+  const env = { ...kept, HEARSAY_SECRET: "d", HEARSAY_ENCRYPT: "e" };
+  expect(childEnvironment(env, { hideSecrets: undefined })).toEqual(kept);
+  const plain = { HEARSAY_SECRET: "false" };
+  expect(childEnvironment(plain, { hideSecrets: undefined })).toEqual(plain);
+});
+
 test("Serf's variables and other spellings are hidden, and the program's own secrets stay", () => {
   const env = { SERF_RPC_AUTH: "a", SERF_ENCRYPT_KEY: "b", Hearsay_Secret: "c", DATABASE_URL: "d" };
   expect(childEnvironment(env, { hideSecrets: true })).toEqual({ DATABASE_URL: "d" });

@@ -19,22 +19,27 @@ const OPTIONS: readonly OptionSpec[] = [...AGENT_OPTIONS, ...CLIENT_OPTIONS];
  */
 const SERF_VARIABLES = ["SERF_RPC_AUTH", "SERF_ENCRYPT", "SERF_ENCRYPT_KEY"];
 
-const HIDDEN = new Set([
+const CLUSTER_SECRETS = new Set(["HEARSAY_SECRET", "HEARSAY_ENCRYPT"]);
+
+const ALL_SECRETS = new Set([
   ...OPTIONS.flatMap(({ secret, variable }) => (secret && variable ? [variable] : [])),
   ...SERF_VARIABLES,
 ]);
 
 /**
- * Returns `env`, without hearsay's secrets if `hideSecrets` is set. Variables that only name a file
- * are kept.
+ * Returns `env` without the cluster's secret and keys. With `hideSecrets: true`, all other
+ * credentials are removed too, and with `false` none. Variables that only name a file are kept.
  */
 export function childEnvironment(
   env: Environment,
-  { hideSecrets }: { readonly hideSecrets: boolean },
+  { hideSecrets }: { readonly hideSecrets: boolean | undefined },
 ): Environment {
-  if (!hideSecrets) return env;
-  // Windows ignores the case of variable names.
+  if (hideSecrets === false) return env;
+  const hidden = hideSecrets === true ? ALL_SECRETS : CLUSTER_SECRETS;
+  // Windows ignores the case of variable names. `HEARSAY_SECRET=false` is a setting, not a secret.
   return Object.fromEntries(
-    Object.entries(env).filter(([name]) => !HIDDEN.has(name.toUpperCase())),
+    Object.entries(env).filter(
+      ([name, value]) => value === "false" || !hidden.has(name.toUpperCase()),
+    ),
   );
 }

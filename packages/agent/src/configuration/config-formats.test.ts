@@ -81,7 +81,7 @@ it("warns of an option that TOML makes a tag, and refuses a secret there", async
   const checked = async (text: string): Promise<string> => {
     const [config, terminal] = [join(folder, "a.toml"), new MemoryTerminal({})];
     writeFileSync(config, text);
-    await checkAgent({ config }, terminal);
+    await checkAgent({ config, bind: "127.0.0.1" }, terminal);
     return terminal.stdout.text;
   };
   const warning = "a.toml:3:1: cluster is below [tag], so it is a tag and not an option";

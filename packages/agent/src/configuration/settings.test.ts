@@ -12,7 +12,8 @@ describe("settings of an agent", () => {
     const { name, ...rest } = agentSettings({}, {});
     expect(name).not.toBe("");
     expect(rest).toEqual({
-      bind: { host: "0.0.0.0", port: 7946 },
+      bind: { host: "127.0.0.1", port: 7946 },
+      isBare: true,
       join: [],
       durableMap: [],
       tag: {},
@@ -23,6 +24,7 @@ describe("settings of an agent", () => {
       tcpOnly: false,
       http: { host: "127.0.0.1", port: 7980 },
       httpHost: [],
+      httpOpen: false,
       httpOpenMetrics: false,
       httpRate: 20_000,
       rpcOpen: false,
@@ -32,8 +34,6 @@ describe("settings of an agent", () => {
       leaveOnInterrupt: true,
       leaveOnTerminate: true,
       yieldName: false,
-      hideSecrets: false,
-      requireHandshake: false,
       eventHandler: [],
       eventHandlerTimeout: 3600,
       readyMembers: 1,
@@ -64,6 +64,7 @@ describe("settings of an agent", () => {
       http: "localhost:0",
       httpTokenFile: "token",
       httpHost: ["agent.example"],
+      httpOpen: true,
       httpOpenMetrics: true,
       httpRate: "100",
       rpcAddr: "10.0.0.7:7373",

@@ -1,6 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, onTestFinished, test } from "vitest";
 import { SerfSnapshot } from "./snapshot-file.ts";
@@ -19,6 +19,16 @@ test("a line that a full disk has cut off does not swallow the next one", () => 
   const file = fileWith("alive: web-1 10.0.0.1:7946\nalive: web-2 10.0.");
   new SerfSnapshot(file, false, silent).close(true);
   expect(readFileSync(file, "utf8")).toBe("alive: web-1 10.0.0.1:7946\nleave\n");
+});
+
+test("a snapshot that has failed is written once more when it closes", () => {
+  const file = fileWith("alive: web-1 10.0.0.1:7946\n");
+  const snapshot = new SerfSnapshot(file, false, silent);
+  rmSync(dirname(file), { recursive: true });
+  expect(snapshot.close(true)).toBe(false);
+  mkdirSync(dirname(file));
+  expect(snapshot.close(false)).toBe(true);
+  expect(readFileSync(file, "utf8")).toBe("alive: web-1 10.0.0.1:7946\n");
 });
 
 test("a snapshot with members and no clock brings the events that were missed", async () => {

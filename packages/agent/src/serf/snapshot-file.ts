@@ -94,12 +94,15 @@ export class SerfSnapshot {
   /**
    * @param hasLeft whether this node has left the cluster, in which case Serf does not rejoin the
    * old members automatically
+   * @returns whether the file is up to date
    */
-  close(hasLeft: boolean): void {
+  close(hasLeft: boolean): boolean {
     this.#isClosed = true;
     for (const off of this.#offs) off();
     clearInterval(this.#timer);
     if (hasLeft) this.#append("leave");
+    else if (this.#hasFailed) this.#write("");
+    return !this.#hasFailed;
   }
 
   /**
@@ -151,7 +154,10 @@ export class SerfSnapshot {
   }
 
   #append(line: string): void {
-    const text = recordOf(line);
+    this.#write(recordOf(line));
+  }
+
+  #write(text: string): void {
     try {
       const max = Math.max(MIN_BYTES, BYTES_A_MEMBER * this.#members.size);
       if (this.#isIncomplete || this.#bytes + text.length > max) this.#compact();
