@@ -255,13 +255,13 @@ describe("a mistake is refused without showing the secret", () => {
     expect((await run([...CHECK, ...tags.flatMap((tag) => ["--tag", tag])])).status).toBe(0);
   });
 
-  test("a mistyped variable and a weak secret get warnings", async () => {
+  test("a mistyped variable gets a warning, and a weak secret an error", async () => {
     const { status, output } = await run(CHECK, {
       HEARSAY_SECRT: SECRET,
       HEARSAY_SECRET: SENTENCE,
     });
-    expect([status, leaksIn(output)]).toEqual([0, []]);
-    expect(output).toMatch(/HEARSAY_SECRT.*weak.*openssl rand.*HEARSAY_SECRET_WEAK/su);
+    expect([status === 0, leaksIn(output)]).toEqual([false, []]);
+    expect(output).toMatch(/HEARSAY_SECRT.*weak.*openssl rand/su);
   });
 });
 
@@ -309,7 +309,7 @@ describe.each<[string, Variables]>([
     // Has another secret, and a database that does not answer.
     const stranger = await start("c", ["--join", a.address], {
       HEARSAY_ENCRYPT: "",
-      HEARSAY_SECRET: SENTENCE,
+      HEARSAY_SECRET: `${mark("stranger", "base64")},${SENTENCE}`,
       HEARSAY_DATABASE: DATABASE,
     });
     const outputs = new Map<string, string>();
@@ -375,7 +375,6 @@ describe.each<[string, Variables]>([
     await Promise.all(agents.map(({ ended }) => ended));
     for (const [i, { stdout, stderr }] of agents.entries())
       outputs.set(`log ${i}`, stdout + stderr);
-    expect(stranger.agent.stderr).toContain('"code":"HEARSAY_SECRET_WEAK"');
     for (const path of [recording, environment]) outputs.set(path, readFileSync(path, "utf8"));
     expect(outputs.get(environment)).toContain("SERF_USER_EVENT=deploy");
     const leaks = [...outputs].flatMap(([where, text]) =>

@@ -21,7 +21,7 @@ import { describeOptions } from "./option-description.ts";
 import { nodePorts } from "./node-ports.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
-import { warnOfWeakSecret } from "../../runtime/platform/weak-secret.ts";
+import { refuseWeakSecret } from "../../runtime/platform/weak-secret.ts";
 import { VARIABLES } from "../../runtime/platform/probes.ts";
 
 /**
@@ -120,9 +120,7 @@ export function newNode(
 ): HearsayNode {
   if (joinsOnlySeeds(given)) {
     const named = withVariables(given as NodeOptions<never>, VARIABLES) as NodeOptions;
-    const node = construct(withNetworkDefaults(named), ports);
-    warnOfWeakSecret(named);
-    return node;
+    return construct(withNetworkDefaults(named), ports);
   }
   const launch = { env: VARIABLES, script: process.argv[1], cwd: process.cwd() };
   const { options, choice, mayMove } = choose(given, launch);
@@ -131,7 +129,6 @@ export function newNode(
     return mayMove && port !== 0 ? ifTaken(at(port), () => at(0)) : at(port);
   };
   const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
-  warnOfWeakSecret(options);
   warnOfEarlierTestFile(globals[DEFAULT_NODE]);
   if (globals[DEFAULT_NODE] === undefined || globals[DEFAULT_NODE] === replaced) makeDefault(node);
   return node;
@@ -148,7 +145,9 @@ function joinsOnlySeeds({ name, discovery, database, seeds }: Partial<NodeOption
 }
 
 function construct<Metadata>(options: NodeOptions<Metadata>, ports: Ports): HearsayNode<Metadata> {
-  return new HearsayNode(resolveNodeOptions(options), ports);
+  const resolved = resolveNodeOptions(options);
+  refuseWeakSecret(options.secret);
+  return new HearsayNode(resolved, ports);
 }
 
 function makeDefault(node: HearsayNode): void {

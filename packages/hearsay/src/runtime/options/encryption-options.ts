@@ -43,7 +43,7 @@ export interface EncryptionOptions {
 /** Options of the traffic between nodes: encryption, label, allowed addresses and compression. */
 export interface WireOptions {
   /**
-   * A string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
+   * A random string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
    * other processes out of the cluster. To rotate it, use `new,old`. `false` says that you trust
    * the network. A node that has no secret, no keys and no `secret: false` listens only on
    * loopback, and throws `ERR_KEY` if its other options need the network.

@@ -1,12 +1,14 @@
 import { createHash } from "node:crypto";
 import { afterEach, expect, test, vi } from "vitest";
+import { createGossip } from "../../entry/gossip.ts";
 import { createNode } from "../../entry/index.ts";
+import { VirtualCluster } from "../../entry/sim.ts";
 import { weaknessOf } from "./weak-secret.ts";
 
 const STRONG = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
 const SENTENCE = "correct horse battery staple";
 
-afterEach(() => vi.restoreAllMocks());
+afterEach(() => vi.unstubAllEnvs());
 
 test.each([
   SENTENCE,
@@ -27,7 +29,7 @@ test.each([
   expect(weaknessOf(secret)).toBeDefined();
 });
 
-test("a comment above a secret is reported, and never becomes a secret of its own", () => {
+test("a comment above a secret is refused, and never becomes a secret of its own", () => {
   expect(weaknessOf(`# prod\n${STRONG}`)).toContain("comment");
   const secret = `# Secret of the production cluster, ask before you change it\n${STRONG}\n`;
   expect(() => createNode({ name: "a", secret })).toThrow(
@@ -44,34 +46,26 @@ test.each(["hex", "base64", "base64url"] as const)("random secrets in %s are not
   expect(weak).toEqual([]);
 });
 
-test("a weak secret gets a warning with a code and a remedy, which does not show the secret", () => {
-  const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  createNode({ name: "a", secret: STRONG });
-  expect(emit).not.toHaveBeenCalled();
-  createNode({ name: "a", secret: SENTENCE });
-  createNode({ name: "a", secret: `${STRONG},${"x".repeat(24)}` });
-  const details = { type: "HearsayWarning", code: "HEARSAY_SECRET_WEAK" };
-  expect(emit.mock.calls).toEqual([
-    [expect.stringMatching(/^the secret is weak.*openssl rand/u), details],
-    [expect.stringMatching(/^the old secret is weak.*Remove/u), details],
-  ]);
-  expect(JSON.stringify(emit.mock.calls)).not.toMatch(/horse|xxx|q0Xn/u);
+const REFUSAL = expect.objectContaining({
+  code: "ERR_KEY",
+  option: "secret",
+  message: expect.stringMatching(/^(?!.*(?:horse|q0Xn)).*weak.*openssl rand.*"new,old"/u),
 });
 
-test("a node with a logger gets the warning there, also for HEARSAY_SECRET", async () => {
-  const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  const logger = {
-    debug: vi.fn<() => void>(),
-    info: vi.fn<() => void>(),
-    warn: vi.fn<() => void>(),
-    error: vi.fn<() => void>(),
-  };
+test.each([
+  ["createNode", (secret: string) => createNode({ name: "a", secret })],
+  ["createGossip", (secret: string) => createGossip({ secret })],
+])("%s refuses a weak secret, except as the old secret of a rotation", async (_, create) => {
+  expect(() => create(SENTENCE)).toThrow(REFUSAL);
+  expect(() => create(`${SENTENCE},${STRONG}`)).toThrow(REFUSAL);
+  await create(`${STRONG},${SENTENCE}`).stop();
+});
+
+test("a weak HEARSAY_SECRET is refused too", () => {
   vi.stubEnv("HEARSAY_SECRET", SENTENCE);
-  try {
-    await createNode({ discovery: ["127.0.0.1:1"], bind: "127.0.0.1:0", logger }).close();
-  } finally {
-    vi.unstubAllEnvs();
-  }
-  expect(logger.warn).toHaveBeenCalledWith({ code: "HEARSAY_SECRET_WEAK" }, expect.any(String));
-  expect(emit).not.toHaveBeenCalled();
+  expect(() => createNode({ discovery: ["127.0.0.1:1"], bind: "127.0.0.1:0" })).toThrow(REFUSAL);
+});
+
+test("a simulated node accepts a weak secret", () => {
+  expect(new VirtualCluster().createNode({ name: "a", secret: SENTENCE }).name).toBe("a");
 });

@@ -1,42 +1,28 @@
 /**
- * Warns about a secret that looks chosen by a person. One recorded packet is enough to test guesses
+ * Refuses a secret that looks chosen by a person. One recorded packet is enough to test guesses
  * offline, and the key derivation is fast.
  * @module
  */
-import { GuardedLogger } from "../host/logger.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
 import { MAKE_SECRET, secretsIn } from "../options/secret.ts";
-import type { WireOptions } from "../options/encryption-options.ts";
-import type { Logger } from "../host/clock.ts";
-
-const CODE = "HEARSAY_SECRET_WEAK";
 
 /**
- * The warning goes to the node's logger, or is emitted as a process warning if there is no logger.
+ * Accepts a weak old secret, because a running cluster could not otherwise replace it.
+ * @throws HearsayError `ERR_KEY`
  */
-export function warnOfWeakSecret({
-  secret,
-  logger,
-}: Pick<WireOptions, "secret"> & { readonly logger?: Logger }): void {
-  if (typeof secret !== "string") return;
-  const weaknesses = secretsIn(secret).map(weaknessOf);
-  const at = weaknesses.findIndex((weakness) => weakness !== undefined);
-  if (at < 0) return;
-  const problem = `${at === 0 ? "the" : "the old"} secret is weak because ${weaknesses[at]}: anyone who records one packet can try to guess it offline`;
-  const remedy =
-    at === 0
-      ? `${MAKE_SECRET}, and change to it in two deployments: "new,old", then "new"`
-      : "Remove the old secret once all instances have the new one";
-  const message = `${problem}. ${remedy}`;
-  const emit = (): void => process.emitWarning(message, { type: "HearsayWarning", code: CODE });
-  if (typeof logger?.warn !== "function") return emit();
-  const guarded = new GuardedLogger(logger);
-  guarded.onFailure = emit;
-  guarded.warn({ code: CODE }, message);
+export function refuseWeakSecret(secret: unknown): void {
+  const weakness = typeof secret === "string" && weaknessOf(secretsIn(secret)[0] as string);
+  if (!weakness) return;
+  const expected = "a random string";
+  const problem = `got a weak secret: ${weakness}, and anyone who records one packet can test guesses offline`;
+  const remedy = `${MAKE_SECRET}. If a running cluster has the weak secret, deploy "new,old", and then "new"`;
+  const message = `secret: expected ${expected}, ${problem}. ${remedy}`;
+  throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }
 
 /**
  * Returns why a secret is weak, or `undefined` if it is not. Of random base64 secrets with the
- * minimum length, about one in 100,000 is reported as weak.
+ * minimum length, about one in 100,000 is refused as weak.
  */
 export function weaknessOf(secret: string): string | undefined {
   if (new Set(secret).size <= 4 || unpredictableCharacters(secret) <= 12) {

@@ -10,7 +10,7 @@ import { withProvider } from "../api/gossip-discovery.ts";
 import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
 import { addressesOf, withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
 import { socketPorts } from "../../../runtime/platform/ports.ts";
-import { warnOfWeakSecret } from "../../../runtime/platform/weak-secret.ts";
+import { refuseWeakSecret } from "../../../runtime/platform/weak-secret.ts";
 import type { SimulatedGossip } from "../api/simulated-gossip.ts";
 import { withSecret } from "../../../runtime/platform/secret-variables.ts";
 import { VARIABLES } from "../../../runtime/platform/probes.ts";
@@ -30,7 +30,6 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
   // The list of seeds decides which address family the node advertises, unless the program has set
   // `advertise`.
   const choice = { isAddressGuessed: given.advertise === undefined };
-  const gossip = new GossipNode(complete, { ...socketPorts(), choice });
-  warnOfWeakSecret(secured);
-  return gossip;
+  refuseWeakSecret(complete.secret);
+  return new GossipNode(complete, { ...socketPorts(), choice });
 }

@@ -26,6 +26,5 @@ test("no message of a gossip node advises a variable, a flag or a command of the
   expect(named.filter((one) => !one.startsWith("secret-variables.ts")).toSorted()).toEqual([
     "unencrypted.ts: HEARSAY_LOOPBACK",
     "unencrypted.ts: HEARSAY_SECRET",
-    "weak-secret.ts: HEARSAY_SECRET_WEAK",
   ]);
 });
