@@ -258,7 +258,6 @@ type Defaulted =
   | "seedRetryMs"
   | "aloneAfterMs"
   | "closeTimeoutMs"
-  | "requireHandshake"
   | "skipInboundLabelCheck"
   | "compression";
 

@@ -7,6 +7,7 @@ import type { NodeOptions } from "../options/node-options.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { Transport } from "../../runtime/host/transport.ts";
 import { STREAM_OPENER } from "../../core/codec/index.ts";
+import { keyOfSecret } from "../../runtime/platform/secret-key.ts";
 import { nodePorts } from "./node-ports.ts";
 
 const [OLD, NEW] = [1, 2].map((fill) => new Uint8Array(32).fill(fill)) as [Uint8Array, Uint8Array];
@@ -98,6 +99,20 @@ test("requireHandshake keeps an old node out, and says why", async () => {
   expect([strict.node.members().length, old.node.members().length]).toEqual([1, 1]);
   expect(strict.node.stats().envelopeDrops).toEqual({ noHandshake: 2 });
   expect(strict.troubles).toEqual([expect.stringContaining("requireHandshake")]);
+});
+
+test("a secret requires the handshake by default", async () => {
+  const secret = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
+  const withSecret = { secret, encryption: undefined as never };
+  const [strict, lenient, old] = [
+    await start("strict", withSecret),
+    await start("lenient", { ...withSecret, requireHandshake: false }),
+    await start("old", { encryption: { keys: [keyOfSecret(secret)] } }, false),
+  ];
+  await expect(old.node.join(strict.node.address)).rejects.toThrow("needs hearsay's handshake");
+  expect(strict.troubles).toEqual([expect.stringContaining("use keys instead of a secret")]);
+  await old.node.join(lenient.node.address);
+  await talk(old.node, lenient.node);
 });
 
 test.each([{}, { encryption: { keys: [OLD], verifyIncoming: false } }])(

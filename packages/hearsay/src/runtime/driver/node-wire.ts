@@ -53,7 +53,7 @@ function sealingOf(
     (secrets && !derived) ||
     (requireHandshake && !noise)
   ) {
-    const expected = "a platform with a cipher (ports aead and nonces)";
+    const expected = `a platform with a cipher (ports aead and nonces)${requireHandshake ? ", and with the handshake unless requireHandshake is false" : ""}`;
     throw new HearsayError("ERR_OPTION", `encryption: expected ${expected}, got none`, {
       option: "encryption",
       expected,

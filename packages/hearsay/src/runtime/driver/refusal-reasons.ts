@@ -19,7 +19,7 @@ const KEY_REMEDY =
   "With keys instead of a secret, give every node each key that is in use, and turn encryption on where it is off.";
 
 const HANDSHAKE_REMEDY =
-  "If the sender runs hearsay, upgrade it. If the sender runs Serf or memberlist and must be a member, turn off `requireHandshake`.";
+  "If the sender runs Serf or memberlist and must be a member, use keys instead of a secret, and leave `requireHandshake` off.";
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   wrongLabel: "it has a different label",

@@ -60,7 +60,7 @@ export interface WireOptions {
    * Rejects connections without hearsay's handshake, so that no connection can be replayed, or
    * decrypted later with the cluster key. Nodes that lack the handshake, such as those of Serf and
    * memberlist, can then no longer be members. It requires `secret` or `encryption`.
-   * @default false
+   * @default true with `secret`; otherwise false
    */
   readonly requireHandshake?: boolean;
   /**
@@ -116,10 +116,7 @@ export type Filled<T, Defaulted extends keyof T> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
 
-export type FilledWireOptions = Filled<
-  WireOptions,
-  "requireHandshake" | "skipInboundLabelCheck" | "compression"
->;
+export type FilledWireOptions = Filled<WireOptions, "skipInboundLabelCheck" | "compression">;
 
 const KEYS = `an array of 1 to ${MAX_KEYS} keys, the one to encrypt with first`;
 
@@ -149,7 +146,7 @@ export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWi
   secret: option.unchecked("a string of at least 24 characters, or false", undefined),
   encryption: option.unchecked("an object with keys", undefined),
   label: option.unchecked("a string of 1 to 255 bytes", undefined),
-  requireHandshake: option.boolean(false),
+  requireHandshake: option.boolean(undefined),
   skipInboundLabelCheck: option.boolean(false),
   compression: option.boolean(false),
   allow: option.rule(
@@ -165,8 +162,9 @@ export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOpti
   if (skipInboundCheck && label === undefined) {
     throw optionError("skipInboundLabelCheck", "a label to go with it", label);
   }
-  const { requireHandshake } = options;
   const encryption = encryptionOf(options);
+  // Only hearsay derives keys from a secret, and every hearsay node has the handshake.
+  const { requireHandshake = encryption?.secrets !== undefined } = options;
   if (requireHandshake && !(encryption?.verifyIncoming === true && encryption.verifyOutgoing)) {
     const expected = "the option secret as well, or keys with verifyIncoming and verifyOutgoing";
     throw optionError("requireHandshake", expected, requireHandshake);

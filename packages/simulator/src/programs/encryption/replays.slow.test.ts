@@ -35,7 +35,9 @@ function site(old: Set<string>) {
           send: (to, bytes) => void (made.isMute || inner.send(to, bytes)),
         };
       };
-      return new HearsayNode(resolveNodeOptions(options), { ...own, transport });
+      // Only a node that admits peers without the handshake can be misled into the old format.
+      const lenient = { ...options, requireHandshake: false };
+      return new HearsayNode(resolveNodeOptions(lenient), { ...own, transport });
     },
   });
   const channels = new Map<string, { send(to: string, text: string): Promise<unknown> }>();
