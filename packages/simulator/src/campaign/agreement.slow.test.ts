@@ -140,6 +140,14 @@ test.each([
   }
 });
 
+test.each([
+  ['an operator ends a halt of "none" after a leave beside a crash', 2_201_273],
+  ["a snapshot returns to an arbiter's ring that has started from empty", 2_201_546],
+])("%s", async (_, seed) => {
+  const setup = setupOf(seed, [3, 7]);
+  expect(await runTrial(new AgreementTrial(setup, {}), planOf(setup))).not.toHaveProperty("error");
+});
+
 test("rows that only a reinstalled replica has do not change a value after the recovery", async () => {
   const plan =
     "cluster n1..n3 seed=30342;run 3s;stop n1;run 500ms;restart n1;run 500ms;stop n2;run 500ms;" +

@@ -29,6 +29,8 @@ export interface Loss {
   readonly survivors: Set<Counted>;
 }
 
+type CensusSetup = Pick<Setup, "policy" | "least"> & Partial<Pick<Setup, "hasDisks">>;
+
 /** After a crash or a fault, an instance can serve this long under an old lease. */
 const LEASES_END_MS = 6500;
 /** An instance can serve just before it votes. */
@@ -38,7 +40,7 @@ const IN_FLIGHT_MS = 100;
 
 export class Census {
   readonly losses: Loss[] = [];
-  readonly #setup: Pick<Setup, "policy" | "least">;
+  readonly #setup: CensusSetup;
   readonly #now: () => number;
   /** The instances in the ring, with the start of their last successful call. */
   readonly #present = new Map<Counted, number>();
@@ -63,7 +65,7 @@ export class Census {
   /** Crashed instances that may still count as voters, because no instance has taken their place. */
   #unreplaced: Counted[] = [];
 
-  constructor(setup: Pick<Setup, "policy" | "least">, now: () => number) {
+  constructor(setup: CensusSetup, now: () => number) {
     this.#setup = setup;
     this.#now = now;
   }
@@ -153,7 +155,13 @@ export class Census {
 
   /** Whether the ring must continue without an operator, once the given instances reach each other. */
   hasQuorum(running: readonly Counted[]): boolean {
-    const missing = this.#missing.filter((one) => running.every((it) => it.memory !== one.memory));
+    // "none" needs every voter, so it cannot commit a leave beside a crash.
+    const isStuck =
+      this.#setup.policy === "none" && this.#departures.some(({ isCrash }) => isCrash);
+    const gone = isStuck ? this.#departures.map(({ instance }) => instance) : [];
+    const missing = [...this.#missing, ...gone].filter((one) =>
+      running.every((it) => it.memory !== one.memory),
+    );
     if (missing.every(({ name }) => running.some((one) => one.name === name))) return true;
     if (this.#setup.policy === "none" || this.#unreplaced.length > 0) return false;
     // A fixed quorum counts members, and silence can leave fewer voters.
@@ -199,7 +207,9 @@ export class Census {
     if (this.#departures.length === 0 || memories.some((one) => this.#hasState(one))) return false;
     for (const memory of this.#keepers) this.#bypassed.add(memory);
     for (const instance of this.#present.keys()) this.#founders.add(instance);
-    this.#lose("allGone");
+    const loss = this.#lose("allGone");
+    // An arbiter's ring keeps no state on disks, but the snapshots of its map can return.
+    if (this.#setup.policy === "arbiter" && this.#setup.hasDisks) this.#takeovers.push(loss);
     return true;
   }
 

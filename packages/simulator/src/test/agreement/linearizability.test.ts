@@ -76,6 +76,15 @@ test.for<[string, boolean, ...Row[]]>([
   expect(firstIllegalCall(calls, [loss])).toBeDefined();
 });
 
+test("a snapshot from before all instances exited fills an empty key, but replaces no later write", () => {
+  const loss = { cause: "allGone", fromMs: 10, toMs: 11, returnMs: 20 };
+  const isLegal = (...rows: Parameters<typeof history>) =>
+    firstIllegalCall(history(["update", 6, 0, 0, 1], ...rows), [loss]) === undefined;
+  expect(isLegal(["latest", 0, 0, 12, 13], ["latest", 0, 6, 21, 22])).toBe(true);
+  expect(isLegal(["latest", 0, 0, 12, 13], ["latest", 0, 6, 14, 15])).toBe(false);
+  expect(isLegal(["update", 9, 0, 12, 13], ["latest", 0, 6, 21, 22])).toBe(false);
+});
+
 test("a loss invents no value", () => {
   expect(isRightWithLoss(3, ["update", 7, 0, 1, 2], ["latest", 0, 8, 4, 5])).toBe(false);
   expect(isRightWithLoss(3, ["add", 1, 1, 1, 2], ["add", 1, 3, 4, 5])).toBe(false);

@@ -25,6 +25,8 @@ export interface Call {
 interface Rollback {
   readonly fromMs: number;
   readonly toMs: number;
+  /** After `"allGone"`, a returning replica may have any earlier write. */
+  readonly cause?: string;
   /** When a replica has returned that may have the writes of this period. */
   readonly returnMs?: number;
   /** Since when two rings have served. The calls from then until `toMs` have no common order. */
@@ -88,11 +90,14 @@ function writtenBy({ f, value, seen }: Call): number | undefined {
  */
 function mergingModelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
   const model = modelOf(calls, rollbacks);
-  const rows = rollbacks.flatMap(({ fromMs, toMs, returnMs }) => {
+  const rows = rollbacks.flatMap(({ cause, fromMs, toMs, returnMs }) => {
     if (returnMs === undefined) return [];
+    const isAll = cause === "allGone";
     return calls.flatMap((call) => {
-      const [value, endMs] = [writtenBy(call), call.returnedMs ?? toMs];
-      if (value === undefined || endMs < fromMs || call.calledMs > toMs) return [];
+      // Only a read shows the result of a write without an outcome.
+      const read = isAll && call.f === "latest" && call.seen !== 0 ? call.seen : null;
+      const [value, endMs] = [read ?? writtenBy(call), call.returnedMs ?? toMs];
+      if (value === undefined || (endMs < fromMs && !isAll) || call.calledMs > toMs) return [];
       return { value, rowMs: call.calledMs, endMs, returnMs };
     });
   });
