@@ -21,7 +21,15 @@ test.each(["numbered", "logout-times"])("the sessions in %s.json continue", asyn
     expect([session, await get("logged out")]).toEqual([{ cookie: {}, user: "Zoë" }, null]);
     await set("kept", Object.assign(session!, { user: "cy" }));
     expect(await get("kept")).toMatchObject({ user: "cy" });
-    await set("logged out", { cookie: {}, user: "bob" } as never);
+    const late = set("logged out", { cookie: {}, user: "bob" } as never);
+    await expect(late, "the tombstone").rejects.toMatchObject({ code: "ENOENT" });
+    // express-session assigns `generate`, and calls it for each new session.
+    const login = new (class {
+      cookie = {};
+      user = "bob";
+    })();
+    Object.assign(store, { generate: (_request: object) => {} }).generate({ session: login });
+    await set("logged out", login as never);
     expect(await get("logged out"), "a new login").toMatchObject({ user: "bob" });
   });
 });

@@ -203,32 +203,34 @@ describe.each([
   { name: "express-session", open: createExpressSessionStore, reads: ["get", "load", "all"] },
   { name: "@fastify/session", open: createFastifySessionStore, reads: ["get"] },
 ])("the store of $name", ({ open, reads }) => {
-  test.each(PLACES)("set refuses what was read before a logout, in %s", (place) =>
-    withInstances<{ ready(): Promise<void> }>(place, open, async ([a, b]) => {
-      const cookie = { path: "/" };
-      const login = { cookie, user: "ann" };
-      for (const read of reads) {
-        // The program's own object is a new login, however often it is saved.
-        await call(a, "set", ID, login);
-        const loaded = read === "all" ? (await call(a, read))[0] : await call(a, read, ID);
-        await call(a, "set", ID, { ...loaded, visits: 1 });
-        expect(await call(b, "get", ID)).toMatchObject({ user: "ann", visits: 1 });
-        await call(a, "set", ID, Object.assign(loaded, { visits: 2 }));
-        expect(await call(b, "get", ID)).toMatchObject({ user: "ann", visits: 2 });
-        await call(b, "destroy", ID);
-        for (const user of [undefined, "bob"]) {
-          if (user !== undefined) await call(a, "set", ID, { cookie, user });
-          for (const late of [loaded, { ...loaded }])
-            await expect(call(a, "set", ID, late)).rejects.toMatchObject(GONE);
-          expect((await call(b, "get", ID))?.user).toBe(user);
+  test.each(PLACES)(
+    "set refuses what was read before a logout, and any copy of it, in %s",
+    (place) =>
+      withInstances<{ ready(): Promise<void> }>(place, open, async ([a, b]) => {
+        const cookie = { path: "/" };
+        for (const read of reads) {
+          const id = `${ID} ${read}`;
+          await call(a, "set", id, { cookie, user: "ann" });
+          const loaded = read === "all" ? (await call(a, read))[0] : await call(a, read, id);
+          const deepCopies = (): object[] => [
+            structuredClone(loaded),
+            JSON.parse(JSON.stringify(loaded)),
+            Object.assign(Object.create(null), JSON.parse(JSON.stringify(loaded))),
+          ];
+          for (const [visits, copy] of [{ ...loaded }, ...deepCopies(), loaded].entries()) {
+            await call(a, "set", id, Object.assign(copy, { visits }));
+            expect(await call(b, "get", id)).toMatchObject({ user: "ann", visits });
+          }
+          await call(b, "destroy", id);
+          for (const late of [loaded, { ...loaded }, ...deepCopies()])
+            await expect(call(a, "set", id, late)).rejects.toMatchObject(GONE);
+          expect(await call(b, "get", id)).toBeNull();
+          // Under another id, a copy is a new login.
+          await call(a, "set", `other ${read}`, { ...loaded });
+          expect(await call(b, "get", `other ${read}`)).toMatchObject({ user: "ann" });
+          await call(b, "destroy", `other ${read}`);
         }
-        // Under another id, a copy is a new login.
-        await call(b, "destroy", "other");
-        await call(a, "set", "other", { ...loaded });
-        expect(await call(b, "get", "other")).toMatchObject({ user: "ann" });
-        for (const id of [ID, "other"]) await call(b, "destroy", id);
-      }
-    }),
+      }),
   );
 
   test("set refuses an unchanged result of get that has no cookie after a logout", () =>
@@ -240,6 +242,30 @@ describe.each([
       expect(await call(b, "get", ID)).toBeNull();
     }));
 });
+
+test("no copy of a session replaces the next login with the same id", () =>
+  withInstances(
+    "memory",
+    (node) => createExpressSessionStore(node),
+    async ([a, b]) => {
+      await call(a, "set", ID, { cookie: { path: "/" }, user: "ann" });
+      const loaded = await call(a, "get", ID);
+      await call(b, "destroy", ID);
+      // express-session assigns this function, and calls it for each new session.
+      const store = b as unknown as { generate: (request: { session: object }) => void };
+      store.generate = () => {};
+      const session = new (class {
+        cookie = { path: "/" };
+        user = "bob";
+      })();
+      store.generate({ session });
+      await call(b, "set", ID, session);
+      for (const late of [loaded, { ...loaded }, structuredClone(loaded)])
+        await expect(call(a, "set", ID, late)).rejects.toMatchObject(GONE);
+      await call(a, "set", ID, { ...(await call(a, "get", ID)), visits: 1 });
+      expect(await call(b, "get", ID)).toMatchObject({ user: "bob", visits: 1 });
+    },
+  ));
 
 test("a session that express-session has generated before a logout is not stored", () =>
   withInstances("memory", express, async ([a, b]) => {

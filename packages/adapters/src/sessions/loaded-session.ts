@@ -37,7 +37,10 @@ export class LoadedSession {
    */
   static of(id: string, session: object): LoadedSession | undefined {
     const loaded: unknown = Reflect.get(session, LOADED);
-    return loaded instanceof LoadedSession && loaded.#id === id ? loaded : undefined;
+    // A deep copy of the record can keep its prototype, but never has its private fields.
+    return loaded instanceof LoadedSession && #id in loaded && loaded.#id === id
+      ? loaded
+      : undefined;
   }
 
   get origin(): Origin | undefined {

@@ -44,6 +44,11 @@ export function isLoggedOut(
   return stored?.session === undefined || (origin !== undefined && at !== origin.loggedOutAt);
 }
 
+/** Whether the id was logged out in the last hour, even if it has a new session by now. */
+export function isLoggedOutRecently(stored: StoredSession | undefined, nowMs: number): boolean {
+  return (logoutOf(stored) ?? -Infinity) > nowMs - LOGOUT_MS;
+}
+
 /** Adds the time of the latest logout to the value that replaces `stored`. */
 export function withLogout(
   next: StoredSession,

@@ -54,8 +54,6 @@ test("a request that began before a logout does not log in again", () =>
     await a.touch("id", new Session(cluster, "ann", 500_000));
     await expect(a.set("id", new Session(cluster, "ann, changed"))).rejects.toMatchObject(GONE);
     expect(await b.get("id")).toBeNull();
-    await a.set("id", { user: "written by the program" });
-    expect(await b.get("id")).toEqual({ user: "written by the program" });
   }));
 
 test("a logout refuses late saves for an hour", async () => {

@@ -15,7 +15,7 @@ import { fakeDateOffsetMs } from "../node/platform.ts";
 import { endWithNode, expiryNowMs } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LoadedSession } from "./loaded-session.ts";
-import { isLoggedOut, LOGOUT_MS, logoutOf, withLogout } from "./logouts.ts";
+import { isLoggedOut, isLoggedOutRecently, LOGOUT_MS, logoutOf, withLogout } from "./logouts.ts";
 import type { Origin } from "./logouts.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import { numbered, PendingSaves, SaveUnknownError } from "./retried-saves.ts";
@@ -258,18 +258,19 @@ export class Sessions {
     const next = this.#storedOf(id, session);
     // A framework saves instances of its own class, and may do so at the end of a request that
     // began before a logout.
-    const isPlain = Object.getPrototypeOf(session) === Object.prototype;
+    const isPlain = isPlainObject(session);
     const loaded = LoadedSession.of(id, session);
     if (loaded?.isReadOnly(next.session) && !isPlain) return this.#renew(key, next, loaded, "save");
     if (next.until <= this.#nowMs) return this.#end(key);
     const origin = isPlain
       ? (loaded?.origin ?? this.#originOfRead(key, session))
       : this.#originOf(id, session);
-    const isNewLogin = isPlain && origin === undefined;
     let replaced: StoredSession | undefined;
     const isCurrent = (stored: StoredSession | undefined): boolean => {
       replaced = stored;
-      return isNewLogin || !isLoggedOut(origin, stored);
+      // An object of unknown origin may be a deep copy of the session that was logged out.
+      if (origin === undefined && isLoggedOutRecently(stored, this.#nowMs)) return false;
+      return !isLoggedOut(origin, stored);
     };
     if (!(await this.#isStored(key, (old) => isCurrent(old) && isAlike(old, next, this.#nowMs)))) {
       await this.#updateOnce(key, next.until, (stored) => {
@@ -517,6 +518,11 @@ export class Sessions {
     const message = `no leader has answered within ${this.#timeoutMs} ms`;
     unconfirmed(new HearsayError("ERR_TIMEOUT", message));
   }
+}
+
+/** Also recognizes objects without a prototype, and those of another realm. */
+function isPlainObject(value: object): boolean {
+  return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
 }
 
 class SessionGoneError extends Error {

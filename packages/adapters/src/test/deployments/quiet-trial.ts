@@ -48,6 +48,7 @@ class QuietTrial {
   readonly #plan: QuietPlan;
   readonly #deployment: VirtualDeployment;
   readonly #stores = new Map<string, Sessions>();
+  readonly #loggedOut = new Set<string>();
   readonly #ids: string[] = [];
 
   constructor(plan: QuietPlan, seed: number) {
@@ -151,12 +152,16 @@ class QuietTrial {
     const action = ids.length === 0 ? "login" : this.#pick(["login", "save", "read", "logout"]);
     if (action === "login") ids.push(`user ${ids.length}`);
     const id = action === "login" ? ids.at(-1)! : this.#pick(ids);
+    if (action === "logout") this.#loggedOut.add(id);
     try {
       if (action === "read") await store.get(id);
       else if (action === "logout") await store.destroy(id);
       else await store.set(id, { at: this.cluster.now() });
       this.calls.sessions++;
     } catch (error) {
+      // A logout refuses later saves of its id, also a first save that it has overtaken.
+      const isGone = (error as { code?: string }).code === "ENOENT";
+      if (action !== "logout" && isGone && this.#loggedOut.has(id)) return;
       this.#report(`${action} failed: ${String(error)}`);
     }
   }
