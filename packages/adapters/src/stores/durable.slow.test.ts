@@ -1,9 +1,8 @@
 /** Keyv and unstorage with the option `durable`. */
-import type { HearsayNode } from "hearsay";
 import { VirtualDatabase } from "hearsay/sim";
 import { Keyv } from "keyv";
 import { createStorage } from "unstorage";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createKeyvStore } from "../entry/keyv.ts";
 import { createDriver } from "../entry/unstorage.ts";
 import { inVirtualTime } from "../test/cluster.ts";
@@ -54,6 +53,7 @@ test("a durable store evicts nothing, not even beside a small cache of the same 
     const [a, b] = await cluster.form(["a", "b"], { database });
     const cache = createKeyvStore(a, { maxBytes: 4096 });
     const store = createKeyvStore(b, DURABLE);
+    createKeyvStore(b, { maxBytes: 4096 });
     // More than the 32 MiB of a cache.
     const keys = Array.from({ length: 560 }, (_, i) => `key ${i}`);
     for (const key of keys) await store.set(key, new Uint8Array(64_000));
@@ -91,37 +91,36 @@ test.each([createKeyvStore, createDriver])(
   },
 );
 
-/** Returns what a new instance reports beside an instance with an in-memory store. */
-function reportsOf(open: (node: HearsayNode) => unknown, hasDurableValue = false) {
-  return inVirtualTime(async (cluster) => {
+test("a store that becomes durable beside its copy in memory refuses every call, in each attempt", () =>
+  inVirtualTime(async (cluster) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
     const database = new VirtualDatabase(cluster);
-    const [old, next] = await cluster.form(["old", "new"], { database });
+    const [old] = await cluster.form(["old"], { database });
+    const before = createKeyvStore(old);
+    await before.set("tea", "12");
+    const refusal = { code: "ERR_OPTION", message: expect.stringContaining("copy the values") };
+    // The database has marked the map as migrated by the second attempt, which therefore waits less.
+    for (const name of ["first", "second"]) {
+      const node = await cluster.launch({ name, database });
+      const store = createKeyvStore(node, DURABLE);
+      const calls = [store.ready(), store.set("milk", "3"), store.get("tea")];
+      await Promise.all(calls.map((call) => expect(call).rejects.toMatchObject(refusal)));
+      await expect(store.set("milk", "3")).rejects.toMatchObject(refusal);
+      await cluster.sleep("5s");
+      await node.close();
+    }
+    expect(warn.mock.calls).toMatchObject([[refusal], [refusal]]);
+    expect(await before.get("tea")).toBe("12");
+  }));
+
+test("a durable store starts with its own name, beside its own cache, or once it has values", () =>
+  inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    const [old, copying, next] = await cluster.form(["old", "copying", "new"], { database });
     await createKeyvStore(old).set("tea", "12");
-    if (hasDurableValue) await createKeyvStore(old, DURABLE).set("milk", "3");
-    const reports: string[] = [];
-    next.on("trouble", ({ error }) => void reports.push(`${error.code}: ${error.message}`));
-    await open(next);
-    await cluster.sleep("1s");
-    await old.close();
-    await cluster.sleep("2m");
-    return reports;
-  });
-}
-
-test("a store that becomes durable beside its copy in memory reports that once", async () => {
-  const reports = await reportsOf(async (node) => {
-    createKeyvStore(node, DURABLE);
-    await createKeyvStore(node, DURABLE).set("first", "write");
-  });
-  expect(reports).toEqual([expect.stringMatching(/^ERR_OPTION: .*"cache".*open both stores/u)]);
-});
-
-test("a durable store with its own name, with values, or beside its own cache reports nothing", async () => {
-  const openBoth = async (node: HearsayNode): Promise<void> => {
-    await createKeyvStore(node, DURABLE).get("tea");
-    await createKeyvStore(node).ready();
-  };
-  expect(await reportsOf(openBoth)).toEqual([]);
-  expect(await reportsOf((node) => createKeyvStore(node, { ...DURABLE, name: "own" }))).toEqual([]);
-  expect(await reportsOf((node) => createKeyvStore(node, DURABLE), true)).toEqual([]);
-});
+    await createKeyvStore(next, { ...DURABLE, name: "own" }).ready();
+    const [to, from] = [createKeyvStore(copying, DURABLE), createKeyvStore(copying)];
+    for await (const [key, value] of from.iterator()) await to.set(key, value);
+    expect(await createKeyvStore(next, DURABLE).get("tea")).toBe("12");
+  }));

@@ -8,7 +8,7 @@ import type { HearsayNode } from "hearsay";
 import { optionError } from "hearsay/internal";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
-import { watchMemoryTwin } from "./memory-twin.ts";
+import { memoryTwinCheck } from "./memory-twin.ts";
 import { openRowsOf, SharedStore } from "./shared-store.ts";
 import { notifyWatchers, watchStore } from "./store-watchers.ts";
 import type { StoreWatcher } from "./store-watchers.ts";
@@ -38,13 +38,13 @@ export class OpenStore {
       const expected = `${open.maxBytes}, as in the open store "${options.name}", or another name`;
       throw optionError("maxBytes", expected, maxBytes);
     }
-    const store = new SharedStore(program, name, { maxBytes, durable }, (change) =>
+    const settings = { maxBytes, durable, checkEmpty: memoryTwinCheck(program, kind, options) };
+    const store = new SharedStore(program, name, settings, (change) =>
       notifyWatchers(node, name, change),
     );
     this.#node = node;
     this.#name = name;
     this.#store = store;
-    this.#unwatchers.add(watchMemoryTwin(program, kind, options));
     this.close = endWithNode(
       program,
       name,

@@ -24,8 +24,8 @@ export interface SharedStoreOptions {
 export interface DurableStoreOptions extends SharedStoreOptions {
   /**
    * Whether a write resolves only after its commit in the node's `database`. A durable store never
-   * evicts, so it takes no `maxBytes`. It shares no values with an in-memory store of the same
-   * name.
+   * evicts, so it takes no `maxBytes`. An empty durable store rejects its calls with `ERR_OPTION`
+   * if only other instances have an in-memory store of the same name.
    * @default false
    */
   readonly durable?: boolean | undefined;

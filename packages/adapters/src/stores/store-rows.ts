@@ -25,6 +25,8 @@ export interface StoreSettings {
   /** The size above which the store evicts; `Infinity` for a durable store. */
   readonly maxBytes: number;
   readonly durable: boolean;
+  /** Rejects if a durable store must not start without values. */
+  readonly checkEmpty?: () => Promise<void>;
 }
 
 /**
@@ -93,8 +95,9 @@ export class StoreRows {
     // A node with `holdAll` may already hold rows of this map.
     for (const [rowKey, bytes] of map) this.#note(rowKey, bytes, false);
     map.watch(({ key, value, isLocal }) => this.#note(key, value, isLocal));
-    this.ready = map.ready().then(() => {
+    this.ready = map.ready().then(async () => {
       if (!durable) map.useAsCache(maxBytes);
+      else if (map.size === 0) await settings.checkEmpty?.();
       this.#isReady = true;
       this.#eviction.grown();
     });
@@ -110,10 +113,6 @@ export class StoreRows {
 
   get isReady(): boolean {
     return this.#isReady;
-  }
-
-  get isEmpty(): boolean {
-    return this.#map.size === 0;
   }
 
   get(rowKey: string): Row | undefined {
