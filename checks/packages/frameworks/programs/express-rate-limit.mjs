@@ -20,7 +20,9 @@ const nodes = await startNodes();
 const held = [];
 const instances = [];
 for (const node of nodes) {
-  const [all, login, running] = [1, 2, 3].map(() => createExpressStore(node));
+  const [all, login, running] = ["all", "login", "running"].map((name) =>
+    createExpressStore(node, { name }),
+  );
   const common = { windowMs: HOUR_MS, keyGenerator: () => "ann" };
   const loginLimiter = rateLimit({ ...common, limit: 3, store: login });
   const app = express();

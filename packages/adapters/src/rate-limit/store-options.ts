@@ -12,8 +12,8 @@ import { handlerOf, SharedHits } from "./shared-hits.ts";
 export interface StoreOptions {
   /**
    * Stores with the same name share their counts, so each limiter of a node needs its own name.
-   * Stores without a name are numbered in the order of their creation: `"default"`, `"default #2"`
-   * and so on. A name has at most 108 bytes.
+   * A name has at most 108 bytes.
+   * @default "default"
    */
   readonly name?: string;
 }
@@ -23,19 +23,17 @@ export interface StoreOptions {
  * Together with the text that `handlerOf` adds, the name fits into the 128 bytes of a request name.
  */
 const MAX_NAME_BYTES = 108;
-/**
- * The number of unnamed rate limits on one node. Further ones are rejected with `ERR_OPTION`. The
- * limit catches a program that creates a store for each request.
- */
-const MAX_UNNAMED = 100;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function sharedHits(node: NodeOrOptions, options: StoreOptions): SharedHits {
   const name = checkedName(options);
   const program = programNode(node);
-  if (name === undefined) return new SharedHits(program, freeName(program.node));
-  if (isFree(program.node, name)) return new SharedHits(program, name);
-  throw refusal("name", "a name that no other rate limit of this node has", name);
+  if (isFree(program.node, name ?? "default")) return new SharedHits(program, name ?? "default");
+  const expected =
+    name === undefined
+      ? 'a name, because this node already has a store without a name (give both stores a name, as in { name: "login" })'
+      : "a name that no other rate limit of this node has";
+  throw refusal("name", expected, name);
 }
 
 function checkedName(options: StoreOptions): string | undefined {
@@ -48,15 +46,6 @@ function checkedName(options: StoreOptions): string | undefined {
   if (name === undefined) return undefined;
   if (typeof name === "string" && Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
   throw refusal("name", `a string of at most ${MAX_NAME_BYTES} bytes`, name);
-}
-
-function freeName(node: HearsayNode): string {
-  for (let number = 1; number <= MAX_UNNAMED; number++) {
-    const name = number === 1 ? "default" : `default #${number}`;
-    if (isFree(node, name)) return name;
-  }
-  const expected = `a name, because the node has ${MAX_UNNAMED} unnamed stores (create each store once, not for each request)`;
-  throw refusal("name", expected, undefined);
 }
 
 /**

@@ -35,10 +35,18 @@ function incr(store: FastifyStore, ...numbers: [number?, number?]): Promise<unkn
   return new Promise((done) => store.incr("a", (error, hits) => done(error ?? hits), ...numbers));
 }
 
-test("stores without names count apart on one node, and together with their like on the others", async () => {
+test("stores count by their names in any order of creation, and a second unnamed store is refused", async () => {
   await withThreeNodes(async (nodes) => {
+    const early = createExpressStore(nodes[0], { name: "login" });
     const firsts = each(nodes, createExpressStore);
-    const seconds = each(nodes, createExpressStore);
+    const seconds = each(nodes, (node) =>
+      node === nodes[0] ? early : createExpressStore(node, { name: "login" }),
+    );
+    for (const create of [createExpressStore, createFastifyStore, createStorage]) {
+      expect(() => create(nodes[0])).toThrow(
+        expect.objectContaining({ code: "ERR_OPTION", message: expect.stringContaining("both") }),
+      );
+    }
     for (const [i, store] of firsts.entries()) expect(await hit(store, "a")).toBe(i + 1);
     for (const [i, store] of seconds.entries()) expect(await hit(store, "a")).toBe(i + 1);
     expect(firsts[0].prefix).not.toBe(seconds[0].prefix);
@@ -131,7 +139,11 @@ test.each(["stays", "ends"])("hits of an instance that joins late count, if it %
 test("each store ends by close() and with its node, and counts alone after that", async () => {
   await withThreeNodes(async ([a, b]) => {
     const open = (node: HearsayNode) => {
-      return [createExpressStore(node), createFastifyStore(node), createStorage(node)] as const;
+      return [
+        createExpressStore(node),
+        createFastifyStore(node, { name: "fastify" }),
+        createStorage(node, { name: "nest" }),
+      ] as const;
     };
     const [ofA, ofB] = [open(a), open(b)];
     await hitAll(ofA[0]);
@@ -208,6 +220,8 @@ test("@nestjs/throttler 5 is served, and versions that cannot work are refused w
     version.mockReturnValue("4.2.1");
     await expect(c.increment("client", 60)).rejects.toThrow(/throttler 5\.0\.0 or later.*4\.2\.1/u);
     expect(() => c.getRecord()).toThrow(/throttler 5\.0\.0 or later/u);
-    expect(() => createExpressStore(nodes[0]).incr()).toThrow(/express-rate-limit 6\.0\.0/u);
+    expect(() => createExpressStore(nodes[0], { name: "express" }).incr()).toThrow(
+      /express-rate-limit 6\.0\.0/u,
+    );
   });
 });
