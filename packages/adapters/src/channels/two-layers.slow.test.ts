@@ -3,6 +3,7 @@ import { BentoCache, bentostore } from "bentocache";
 import { memoryDriver } from "bentocache/drivers/memory";
 import { Cacheable } from "cacheable";
 import type { HearsayNode } from "hearsay";
+import { VirtualDatabase } from "hearsay/sim";
 import { afterEach, expect, test, vi } from "vitest";
 import { hearsayBus, hearsayDriver } from "../entry/bentocache.ts";
 import { createProvider } from "../entry/cacheable.ts";
@@ -137,6 +138,38 @@ test("bentocache: a value that is too large is reported, and no instance keeps t
     expect(warn.mock.calls).toMatchObject([[{ code: "ERR_MESSAGE_TOO_LARGE" }]]);
   });
 });
+
+test.each([{ maxBytes: 60_000 }, { durable: true }])(
+  "cacheable: no instance keeps the old copy of a value that the store refuses, with %o",
+  (options) =>
+    inVirtualTime(async (cluster) => {
+      const nodes = await cluster.form(["a", "b"], { database: new VirtualDatabase(cluster) });
+      const [writer, reader] = nodes.map((node) => {
+        const sync = { qified: createProvider(node) };
+        return new Cacheable({ secondary: createKeyvStore(node, options), sync });
+      }) as [Cacheable, Cacheable];
+      await cluster.sleep("10s");
+      const large = "x".repeat(70_000);
+      for (const key of ["page", "list", "small"]) await reader.set(key, "old");
+      await writer.set("page", large);
+      expect(await reader.get("page")).toBeUndefined();
+      await writer.setMany([
+        { key: "list", value: large },
+        { key: "small", value: "new" },
+      ]);
+      expect(await reader.getMany(["list", "small"])).toEqual([undefined, "new"]);
+    }),
+);
+
+test("cacheable: a durable store that only shares the cache's name keeps its value after a refusal", () =>
+  inVirtualTime(async (cluster) => {
+    const [node] = await cluster.form(["a"], { database: new VirtualDatabase(cluster) });
+    await new Cacheable({ sync: { qified: createProvider(node) } }).set("price", 1);
+    const store = createKeyvStore(node, { durable: true });
+    await store.set("cart", "old");
+    await expect(store.set("cart", "x".repeat(70_000))).rejects.toThrow("at most");
+    expect(await store.get("cart")).toBe("old");
+  }));
 
 test("cacheable: what a new instance fills before it has met the others stays in their caches", async () => {
   await inVirtualTime(async (cluster) => {

@@ -24,6 +24,8 @@ import { callListener, pause } from "../node/calls.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { splitKey } from "../stores/namespaces.ts";
+import { refusalListeners } from "../stores/refusals.ts";
+import type { Refusal } from "../stores/refusals.ts";
 import type { StoreChange } from "../stores/store-rows.ts";
 import { mapNameOf } from "../stores/store-options.ts";
 import { watchStore } from "../stores/store-watchers.ts";
@@ -47,6 +49,9 @@ export interface QifiedHandler {
   readonly handler: (message: QifiedMessage) => Promise<void>;
 }
 
+/** The number of a durable store's refusals that wait for the cache's message. */
+const MAX_REFUSALS = 1000;
+
 /** A message provider of qified. */
 export class HearsayProvider {
   /** Identifies this provider in its messages. */
@@ -60,6 +65,8 @@ export class HearsayProvider {
   readonly #running = new Map<string, Promise<unknown>>();
   /** The deletion topics of the caches whose secondary store is a hearsay store. */
   readonly #followed = new Set<string>();
+  /** The refusals of a durable store, by deletion topic and key. */
+  readonly #refusals = new Map<string, Refusal>();
   readonly #now: () => number;
 
   /** @internal */
@@ -73,8 +80,11 @@ export class HearsayProvider {
       dropping,
       closed: () => {
         for (const unwatch of unwatchers) unwatch();
+        listeners.delete(onRefusal);
       },
     });
+    const onRefusal = (refusal: Refusal): Promise<void> => this.#onRefusal(refusal);
+    const listeners = refusalListeners(program.node, name).add(onRefusal);
     const unwatchers = [false, true].map((isDurable) => {
       const store = mapNameOf("keyv", name, isDurable);
       return watchStore(program.node, store, (change) => this.#follow(change));
@@ -89,6 +99,10 @@ export class HearsayProvider {
     for (const key of keys) this.#writes.add(key, timestamp, this.id);
     this.#channels.publish(topic, keys.length === 0 ? sent : { ...sent, timestamp });
     this.#deliver(topic, sent);
+    for (const key of keys) {
+      const refusal = this.#refusals.get(key);
+      if (this.#refusals.delete(key)) await refusal?.drop();
+    }
     await pause(this.#node);
   }
 
@@ -123,18 +137,36 @@ export class HearsayProvider {
    * change.
    */
   #follow({ type, key: stored, isLocal }: StoreChange): void {
-    const [namespace, prefixed] = splitKey(stored);
-    const named = `${namespace}::cache:delete`;
-    // "keyv" is the default namespace of Keyv.
-    const isUnnamed = (namespace === "keyv" || namespace === "") && !this.subscriptions.has(named);
-    const topic = isUnnamed ? "cache:delete" : named;
+    const [topic, key] = this.#locate(stored);
     if (!this.subscriptions.has(topic)) return;
     this.#followed.add(topic);
-    const key = prefixed.slice(prefixed.startsWith(`${namespace}:`) ? namespace.length + 1 : 0);
     // A value set by another instance is not recorded here, because its message follows.
     if (isLocal || type === "delete") this.#writes.add(`${topic} ${key}`, this.#now(), this.id);
     if (isLocal && type === "set") return;
     this.#deliver(topic, { id: "secondary", providerId: this.id, data: { key } });
+  }
+
+  /**
+   * Deletes the old value of a key whose new value was refused. A durable store may belong to a
+   * Keyv that only shares the name, so its value stays until the cache announces the same write.
+   */
+  async #onRefusal(refusal: Refusal): Promise<void> {
+    const [topic, key] = this.#locate(refusal.key);
+    if (!this.subscriptions.has(topic)) return;
+    if (!refusal.isDurable) return void (await refusal.drop());
+    const [oldest = ""] = this.#refusals.keys();
+    if (this.#refusals.size >= MAX_REFUSALS) this.#refusals.delete(oldest);
+    this.#refusals.set(`${topic} ${key}`, refusal);
+  }
+
+  /** Converts a key of the secondary store to the cache's deletion topic and the cache's key. */
+  #locate(stored: string): [topic: string, key: string] {
+    const [namespace, prefixed] = splitKey(stored);
+    const named = `${namespace}::cache:delete`;
+    // "keyv" is the default namespace of Keyv.
+    const isUnnamed = (namespace === "keyv" || namespace === "") && !this.subscriptions.has(named);
+    const key = prefixed.slice(prefixed.startsWith(`${namespace}:`) ? namespace.length + 1 : 0);
+    return [isUnnamed ? "cache:delete" : named, key];
   }
 
   #receive(topic: string, message: QifiedMessage): void {

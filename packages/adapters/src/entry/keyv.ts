@@ -15,10 +15,12 @@ import type { ReadyOptions } from "hearsay";
 import { fakeDateOffsetMs } from "../node/platform.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { unsentReporter } from "../node/troubles.ts";
 import { inBatches } from "../stores/batches.ts";
 import { withKeyvExpiry } from "../stores/keyv-expiry.ts";
 import { prefixOf } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
+import { isRefusal, refusalListeners } from "../stores/refusals.ts";
 import { DURABLE_STORE_OPTIONS } from "../stores/store-options.ts";
 import type { DurableStoreOptions } from "../stores/store-options.ts";
 
@@ -40,6 +42,7 @@ export class HearsayKeyvStore {
   /** Keyv 5 iterates only over stores whose URL names a database that it knows. */
   readonly #opts = { dialect: "hearsay", url: "hearsay, in the place of redis" };
   readonly #toOwnClock: (text: string, ttlMs: number) => string;
+  readonly #onRefused: (key: string) => Promise<unknown>;
   #isKeyv5 = false;
 
   /** @internal */
@@ -47,6 +50,14 @@ export class HearsayKeyvStore {
     const resolved = DURABLE_STORE_OPTIONS.resolve(options);
     const program = programNode(node);
     this.#open = new OpenStore(program, "keyv", resolved);
+    const listeners = refusalListeners(program.node, resolved.name);
+    const unsent = unsentReporter(program, `keyv ${resolved.name}`);
+    const { store } = this.#open;
+    this.#onRefused = (key) => {
+      const drop = (): Promise<unknown> => store.delete(key).catch(unsent);
+      const refusal = { key, isDurable: resolved.durable === true, drop };
+      return Promise.all(Array.from(listeners, (listener) => listener(refusal)));
+    };
     this.#toOwnClock = (text, ttlMs) => {
       // A test that fakes `Date` expects Keyv to expire values according to the fake time.
       if (fakeDateOffsetMs(program.node) !== 0) return text;
@@ -100,7 +111,13 @@ export class HearsayKeyvStore {
    */
   async set(key: string, value: unknown, time?: number): Promise<boolean> {
     const isExpiry = !this.#isKeyv5 && typeof time === "number";
-    await this.#open.store.set(this.#prefix + key, value, isExpiry ? time - Date.now() : time);
+    const stored = this.#prefix + key;
+    try {
+      await this.#open.store.set(stored, value, isExpiry ? time - Date.now() : time);
+    } catch (error) {
+      if (isRefusal(error)) await this.#onRefused(stored);
+      throw error;
+    }
     return true;
   }
 
@@ -108,9 +125,16 @@ export class HearsayKeyvStore {
   async setMany(
     entries: { key: string; value: unknown; ttl?: number; expires?: number }[],
   ): Promise<any> {
-    return inBatches(entries, ({ key, value, ttl, expires }) => {
-      return this.set(key, value, this.#isKeyv5 ? ttl : expires);
-    });
+    // Continue after a refusal, because a cache would keep the old values of the remaining keys.
+    let refusal: unknown;
+    const results = await inBatches(entries, ({ key, value, ttl, expires }) =>
+      this.set(key, value, this.#isKeyv5 ? ttl : expires).catch((error: unknown) => {
+        if (!isRefusal(error)) throw error;
+        refusal ??= error;
+      }),
+    );
+    if (refusal !== undefined) throw refusal;
+    return results;
   }
 
   /** Deletes the value on all instances, and resolves with whether it existed. */

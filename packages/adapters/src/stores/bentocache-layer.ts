@@ -2,9 +2,9 @@
  * Implements the second layer of bentocache on top of a shared store.
  * @module
  */
-import type { HearsayError } from "hearsay";
 import { inBatches } from "./batches.ts";
 import type { OpenStore } from "./open-store.ts";
+import { isRefusal } from "./refusals.ts";
 
 /** A driver for the second layer of bentocache. */
 export interface SecondLayer {
@@ -44,8 +44,7 @@ export function secondLayer(
         await open.store.set(prefix + key, value, ttlMs === 0 ? undefined : ttlMs);
         return true;
       } catch (error) {
-        const { code } = error as HearsayError;
-        if (code !== "ERR_MESSAGE_TOO_LARGE" && code !== "ERR_QUEUE_FULL") throw error;
+        if (!isRefusal(error)) throw error;
         refused(error);
         // bentocache sends no invalidation after an error, so the other instances would keep
         // serving the old value.

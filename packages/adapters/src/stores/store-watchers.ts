@@ -15,7 +15,7 @@ export type StoreWatcher = (change: StoreChange) => unknown;
  */
 export function ofNode<T>(
   node: HearsayNode,
-  what: "rows" | "watchers" | "memory twins",
+  what: "rows" | "watchers" | "memory twins" | "refusals",
 ): Map<string, T> {
   const global = globalThis as Record<symbol, WeakMap<HearsayNode, Map<string, T>> | undefined>;
   const byNode = (global[Symbol.for(`@hearsay/adapters ${what} 1`)] ??= new WeakMap());
