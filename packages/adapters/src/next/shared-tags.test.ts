@@ -1,7 +1,8 @@
 /** Several instances share what they revalidate. Each has a cache that treats tags as that of Next.js does. */
 import { createHash } from "node:crypto";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { HearsayNode } from "hearsay";
+import { VirtualDatabase } from "hearsay/sim";
 import type { VirtualCluster } from "hearsay/sim";
 import { programNode } from "../node/program-node.ts";
 import { inVirtualTime } from "../test/cluster.ts";
@@ -136,6 +137,49 @@ test("what Next.js has revalidated before it had the handler reaches the others,
     await open(cluster, "second handler", manifest);
     await cluster.sleep("5s");
     expect(one.told.toSorted()).toEqual(["known", "price", "stock: undefined s more"]);
+  });
+});
+
+async function openWith(database: VirtualDatabase, cluster: VirtualCluster, name: string) {
+  const instance = new Instance(cluster, await cluster.launch({ name, database }));
+  await instance.shared.ready();
+  return instance;
+}
+
+test("with a database, revalidations survive a crash of all instances", async () => {
+  await inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    // Like an instance of 0.8, this node keeps the tags in memory although it has the database.
+    const plain = (await cluster.launch({ name: "old", database })).map("next tags");
+    const key = createHash("sha256").update("expired before").digest("base64url");
+    await plain.set(key, { id: "1", tag: "before" });
+    const one = await openWith(database, cluster, "one");
+    const two = await openWith(database, cluster, "two");
+    await cluster.sleep("2s");
+    await one.shared.update(["price"]);
+    expect(two.told).toEqual(["before", "price"]);
+    expect(plain.size).toBe(2);
+    await cluster.sleep("10s");
+    expect([one.told, two.told]).toEqual([two.told, ["before", "price"]]);
+    await Promise.all(["old", "one", "two"].map((name) => cluster.kill(name)));
+    const next = await openWith(database, cluster, "next");
+    expect(["before", "price"].map((tag) => next.page(tag))).toEqual(["expired", "expired"]);
+  });
+});
+
+test("a revalidation in a database outage rejects, and reaches the others afterwards", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    const one = await openWith(database, cluster, "one");
+    const two = await openWith(database, cluster, "two");
+    database.isDown = true;
+    await expect(one.shared.update(["price"])).rejects.toMatchObject({ code: "ERR_DATABASE" });
+    await cluster.sleep("1m");
+    database.isDown = false;
+    await cluster.sleep("20s");
+    expect([one.told, two.told]).toEqual([["price"], ["price"]]);
   });
 });
 

@@ -5,14 +5,16 @@
  *                ──▶ map of tags ──▶ live instances, before the call resolves
  *                                ──▶ partitioned and future instances, later
  *
+ * With a database, the map is durable, so that the revalidations survive a restart of all instances.
+ *
  * The call waits for the live instances, so that the next request gets a fresh page from any of
  * them. Each instance timestamps a revalidation with its own clock when it receives the
  * revalidation, so clock skew does not matter.
  * @module
  */
 import { createHash, randomUUID } from "node:crypto";
-import type { ReplicatedMap } from "hearsay";
-import { DAY_MS } from "hearsay/internal";
+import type { HearsayError, ReplicatedMap } from "hearsay";
+import { CONVERGENCE_MS, DAY_MS } from "hearsay/internal";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -48,6 +50,11 @@ export class SharedTags {
   readonly #map: ReplicatedMap<RevalidatedTag>;
   readonly #updates = new Set<Promise<unknown>>();
   readonly #ready: Promise<void>;
+  readonly #program: ProgramNode;
+  readonly #report: (error: unknown) => void;
+  /** Repeats, for each key, the write that has failed in a database outage. */
+  readonly #retries = new Map<string, () => void>();
+  #isClosed = false;
   #isReady = false;
 
   /**
@@ -63,21 +70,25 @@ export class SharedTags {
   ) {
     const name = `${key} tags`;
     this.#own = own;
-    this.#map = program.node.map<RevalidatedTag>(name);
+    this.#program = program;
+    this.#report = unsentReporter(program, name);
+    this.#map = program.node.map<RevalidatedTag>(name, { durable: program.node.hasDatabase });
     this.#map.watch(({ value, isLocal }) => {
       if (this.#isReady && !isLocal && value !== undefined) this.#apply(value.tag, value.durations);
     });
-    this.#ready = this.#catchUp(early, unsentReporter(program, name));
+    this.#ready = this.#catchUp(early);
     // The promise rejects if the node fails to start, which the node reports itself.
     this.#ready.catch(() => {});
     this.close = endWithNode(
       program,
       name,
       async () => {
+        this.#isClosed = true;
+        for (const retry of this.#retries.values()) retry();
         await Promise.allSettled(this.#updates);
         await this.#map.close();
       },
-      { hasWork: () => this.#updates.size > 0 },
+      { hasWork: () => this.#updates.size + this.#retries.size > 0 },
     );
   }
 
@@ -91,7 +102,8 @@ export class SharedTags {
   /**
    * Revalidates tags. Resolves when all reachable instances have received the revalidation.
    * @throws HearsayError `ERR_QUEUE_FULL` if there are too many tags, `ERR_TIMEOUT` if another
-   * instance has no capacity for them, `ERR_STATE` if the node is not running
+   * instance has no capacity for them, `ERR_STATE` if the node is not running, `ERR_DATABASE` if
+   * the other instances get the revalidation only after a database outage
    */
   async update(tags: string[], durations?: TagDurations): Promise<void> {
     for (const tag of tags) this.#apply(tag, durations);
@@ -102,12 +114,9 @@ export class SharedTags {
    * Applies the revalidations in the map. Nothing may be awaited after the map is ready, because
    * until Next.js has the handler, its new revalidations would bypass the adapter again.
    */
-  async #catchUp(
-    early: () => readonly Revalidation[],
-    report: (error: unknown) => void,
-  ): Promise<void> {
+  async #catchUp(early: () => readonly Revalidation[]): Promise<void> {
     await this.#map.ready();
-    for (const revalidation of early()) this.#share(revalidation).catch(report);
+    for (const revalidation of early()) this.#share(revalidation).catch(this.#report);
     for (const { tag, durations } of this.#map.values()) this.#apply(tag, durations);
     this.#isReady = true;
   }
@@ -116,12 +125,29 @@ export class SharedTags {
     const durations = plainDurations(given);
     const id = randomUUID();
     const kind = durations === undefined ? { id } : { id, durations };
-    const options = { ttlMs: KEEP_MS, copies: "all" } as const;
-    const update = Promise.all(
-      tags.map((tag) => this.#map.set(keyOf(tag, durations), { ...kind, tag }, options)),
-    );
+    return Promise.all(tags.map((tag) => this.#write(keyOf(tag, durations), { ...kind, tag })));
+  }
+
+  /** Repeats a write until the database has it, because Next.js never repeats a revalidation. */
+  async #write(key: string, value: RevalidatedTag): Promise<void> {
+    const update = this.#map.set(key, value, { ttlMs: KEEP_MS, copies: "all" });
     this.#updates.add(update);
-    return update.finally(() => this.#updates.delete(update));
+    this.#retries.delete(key);
+    try {
+      await update;
+    } catch (error) {
+      if ((error as HearsayError).code === "ERR_DATABASE" && !this.#isClosed) {
+        const retry = (): void => {
+          cancel();
+          if (this.#retries.get(key) === retry) this.#write(key, value).catch(this.#report);
+        };
+        const cancel = this.#program.platform.setTimeout(retry, CONVERGENCE_MS);
+        this.#retries.set(key, retry);
+      }
+      throw error;
+    } finally {
+      this.#updates.delete(update);
+    }
   }
 
   /**
