@@ -159,6 +159,7 @@ export class Lifecycle implements ShutdownNode {
   finish(): void {
     this.#commands.rejectAll(stopped(this.#stopReason));
     this.#lasting.end();
+    this.#troubles.end();
     this.emitter.close();
     this.calls.flush();
     this.#handles?.end();

@@ -13,9 +13,10 @@
  *
  * @module
  */
-import { HearsayError, LazyMap, Throttle } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { Aggregates } from "../../gossip/aggregation/api/aggregates.ts";
+import { ReportThrottle } from "../../runtime/events/report-throttle.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
 import { makeSubsystems } from "./make-subsystems.ts";
@@ -27,17 +28,6 @@ import { Capacities } from "./capacities.ts";
 import { Conditions } from "./conditions.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
-/**
- * Values that violate a schema in the same way are reported once per interval. That is often enough
- * to be noticed, and rare enough for a log.
- */
-const REPEAT_MS = 60_000;
-/**
- * The number of different schema violations that a node reports in one minute. Values with further
- * kinds of violations are only counted.
- */
-const MAX_KINDS = 16;
-
 export class Subsystems {
   readonly capacities: Capacities;
   readonly conditions: Conditions;
@@ -45,16 +35,17 @@ export class Subsystems {
   readonly #all: readonly Subsystem[];
   /** For each event type, the subsystem that consumes it. */
   readonly #owners = new LazyMap<string, Subsystem>();
+  readonly #invalid: ReportThrottle;
   #undecodable = 0;
 
   constructor(options: SubsystemOptions, ports: Ports, host: NodeSubsystemHost) {
-    const invalid = new Throttle(REPEAT_MS, MAX_KINDS);
+    this.#invalid = new ReportThrottle(ports.clock, (error) => host.trouble(error));
     this.#made = makeSubsystems(options, ports, host, (what, message) => {
       const { err } = what;
       this.#undecodable++;
       if (!(err instanceof HearsayError) || !["ERR_INVALID", "ERR_QUEUE_FULL"].includes(err.code)) {
         options.logger.warn(what, message);
-      } else if (invalid.passes(err.message, ports.clock.now())) host.trouble(err);
+      } else this.#invalid.add(`${err.code} ${err.message}`, () => err);
     });
     const subsystems: readonly (Subsystem | undefined)[] = Object.values(this.#made);
     this.#all = subsystems.filter((subsystem) => subsystem !== undefined);
@@ -112,6 +103,7 @@ export class Subsystems {
   }
 
   close(error: Error): void {
+    this.#invalid.end();
     for (const subsystem of this.#all) subsystem.close(error);
   }
 }

@@ -68,6 +68,6 @@ export function reportDropped(
     const message = `the protocol "${tenant}" dropped a message from ${from}: ${path}: ${why}. Validate the value before you send it, or change the field on every node`;
     return new HearsayError("ERR_DECODE", message);
   };
-  troubles.reportThrottled(`dropped ${tenant}`, describe);
+  troubles.reportLoss(`dropped ${tenant}`, describe);
   troubles.warnIfUnheard(describe, `dropped ${tenant}`);
 }

@@ -19,12 +19,7 @@ import {
 import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import { GuardedLogger } from "../host/logger.ts";
-
-/**
- * The number of different kinds of `trouble` events that a node reports in one minute. Further
- * kinds are not reported.
- */
-const MAX_KINDS = 64;
+import { MAX_KINDS, ReportThrottle } from "./report-throttle.ts";
 
 interface TroubleEmitter {
   emit(event: TroubleEvent): void;
@@ -39,6 +34,7 @@ export class Troubles {
   readonly #ports: TroubleDependencies;
   readonly #warnsOfAll: boolean;
   readonly #throttle = new Throttle(REPORT_INTERVAL_MS, MAX_KINDS);
+  readonly #reports: ReportThrottle;
 
   /** With `warnsOfAll`, the host gets every problem if there is neither a listener nor a logger. */
   constructor(
@@ -51,6 +47,7 @@ export class Troubles {
     this.#emitter = emitter;
     this.#logger = logger;
     this.#ports = ports;
+    this.#reports = new ReportThrottle(ports.clock, (error) => this.report(error));
     if (logger instanceof GuardedLogger) {
       logger.onFailure = (error, message) => this.#loggerFailed(error, message);
     }
@@ -91,7 +88,17 @@ export class Troubles {
 
   /** Like `report`, but at most once a minute, for an ongoing problem that `key` identifies. */
   reportThrottled(key: string, describe: () => Error): void {
-    if (this.#throttle.passes(key, this.#ports.clock.now())) this.report(describe());
+    this.#reports.add(key, describe, false);
+  }
+
+  /** Like `reportThrottled`, but a further loss within the minute is reported later. */
+  reportLoss(key: string, describe: () => Error): void {
+    this.#reports.add(key, describe);
+  }
+
+  /** Reports what the throttle has delayed. */
+  end(): void {
+    this.#reports.end();
   }
 
   /**

@@ -359,6 +359,7 @@ export class Group {
     for (const id of this.#claims.keys()) this.#endClaim(id, "ineligible");
     for (const watcher of this.#watchers) watcher();
     this.#watchers.clear();
+    this.skipped.end();
   }
 
   deliver(event: AgreementEvent): void {

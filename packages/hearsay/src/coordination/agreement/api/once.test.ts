@@ -98,9 +98,10 @@ describe("a tick in a ring", () => {
         for (const key of keys) ring.group.skipped.add(key, why);
         await clock.advance(30_000);
       }
-      expect(node.troubles.map(({ received }) => String(received))).toEqual(
-        isRepeated ? ["a,b", "c", "d"] : ["a,b", "d"],
-      );
+      const reported = () => node.troubles.map(({ received }) => String(received));
+      expect(reported()).toEqual(isRepeated ? ["a,b", "c", "d"] : ["a,b", "c"]);
+      ring.group.close();
+      expect(reported()).toEqual(["a,b", "c", "d"]);
     },
   );
 });

@@ -3,8 +3,9 @@
  * have run the tick.
  * @module
  */
-import { HearsayError, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
+import { HearsayError } from "../../../core/kernel/index.ts";
 import { listed } from "../protocol/index.ts";
+import { ReportThrottle } from "../../../runtime/events/report-throttle.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 
 type SkipReason = "late" | "uncovered" | "unreachable" | "inDoubt";
@@ -19,7 +20,7 @@ const EXPLANATIONS: Readonly<Record<SkipReason, string>> = {
 
 export class SkippedTicks {
   readonly #ring: string;
-  readonly #clock: Clock;
+  readonly #timeouts: ReportThrottle;
   readonly #trouble: (error: Error) => void;
   readonly #keys: Record<SkipReason, string[]> = {
     late: [],
@@ -27,33 +28,35 @@ export class SkippedTicks {
     unreachable: [],
     inDoubt: [],
   };
-  #lateReportedAt = -Infinity;
 
   constructor(ring: string, clock: Clock, trouble: (error: Error) => void) {
     this.#ring = ring;
-    this.#clock = clock;
+    this.#timeouts = new ReportThrottle(clock, trouble);
     this.#trouble = trouble;
   }
 
   /** Records a skipped tick. Calls that end at the same time share one report. */
   add(key: string, why: SkipReason, cause?: string): void {
-    // Throttle the reports of timeouts, because every call times out for as long as the quorum or
-    // the database is unavailable.
-    if (isTimeout(why) && this.#clock.now() - this.#lateReportedAt < REPORT_INTERVAL_MS) return;
-    if (this.#keys[why].push(key) === 1)
-      void Promise.resolve().then(() => this.#report(why, cause));
+    if (this.#keys[why].push(key) > 1) return;
+    void Promise.resolve().then(() => {
+      const describe = (): Error => this.#takeError(why, cause);
+      // Throttle the reports of timeouts, because every call times out for as long as the quorum or
+      // the database is unavailable.
+      if (why === "late" || why === "unreachable") this.#timeouts.add(why, describe);
+      else this.#trouble(describe());
+    });
   }
 
-  #report(why: SkipReason, cause: string | undefined): void {
+  /** Reports the ticks that the throttle has delayed. */
+  end(): void {
+    this.#timeouts.end();
+  }
+
+  #takeError(why: SkipReason, cause: string | undefined): HearsayError {
     const keys = this.#keys[why].splice(0);
-    if (isTimeout(why)) this.#lateReportedAt = this.#clock.now();
     const message =
       `ring ${this.#ring} skipped ${listed(keys)} on this node, because ${EXPLANATIONS[why]}${cause === undefined ? "" : ` (${cause})`}. ` +
       "Check whether the work was done. See docs/jobs.md#ticks";
-    this.#trouble(new HearsayError("ERR_TICK_SKIPPED", message, { received: keys }));
+    return new HearsayError("ERR_TICK_SKIPPED", message, { received: keys });
   }
-}
-
-function isTimeout(why: SkipReason): boolean {
-  return why === "late" || why === "unreachable";
 }

@@ -76,6 +76,17 @@ test("failures and differing schemas are throttled separately, and each restore 
   }
 });
 
+test("a second outage within the minute is reported, at the latest when the node closes", async () => {
+  const { calls, clock, deliver, trouble } = setUp();
+  deliver({ type: "databaseFailing" });
+  deliver({ type: "databaseCall", call: 1, request: { method: "read", keys: [] } });
+  await clock.advance();
+  deliver({ type: "databaseFailing" });
+  expect(trouble).toHaveBeenCalledTimes(1);
+  calls.close();
+  expect(trouble).toHaveBeenCalledTimes(2);
+});
+
 test("the start reports a misconfigured database, but not an unreachable database", async () => {
   const { clock, calls, findMistake, trouble } = setUp();
   findMistake

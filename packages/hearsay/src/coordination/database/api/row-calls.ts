@@ -7,8 +7,6 @@ import {
   assertNever,
   describeThrown,
   HearsayError,
-  REPORT_INTERVAL_MS,
-  Throttle,
   TransientMap,
 } from "../../../core/kernel/index.ts";
 import type {
@@ -20,6 +18,7 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { DURABLE } from "../protocol/index.ts";
 import type { RowStoreCall, DurableCommand, DurableEvent } from "../protocol/index.ts";
+import { ReportThrottle } from "../../../runtime/events/report-throttle.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
@@ -34,12 +33,15 @@ export class RowCalls implements Subsystem {
   readonly #node: CoordinationHost;
   readonly #clock: Clock;
   readonly #open = new TransientMap<number, CallSignal>();
-  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 3);
+  readonly #reports: ReportThrottle;
+  /** Whether a call has succeeded since the latest failure, which ends an outage. */
+  #hasRecovered = true;
 
   constructor(database: DatabaseServices, node: CoordinationHost, clock: Clock) {
     this.#database = database;
     this.#node = node;
     this.#clock = clock;
+    this.#reports = new ReportThrottle(clock, (error) => node.trouble(error));
   }
 
   /**
@@ -63,9 +65,13 @@ export class RowCalls implements Subsystem {
         return true;
       case "databaseFailing": {
         this.failure = { at: this.#clock.now(), message: event.message };
-        if (!this.#reports.passes("failing", this.#clock.now())) return true;
         const message = `database calls are failing: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
-        this.#node.trouble(new HearsayError("ERR_DATABASE", message));
+        this.#reports.add(
+          "failing",
+          () => new HearsayError("ERR_DATABASE", message),
+          this.#hasRecovered,
+        );
+        this.#hasRecovered = false;
         return true;
       }
       case "databaseRestored": {
@@ -76,15 +82,17 @@ export class RowCalls implements Subsystem {
       }
       case "databaseDiffers": {
         const { member, expected, received } = event;
-        if (!this.#reports.passes("schema", this.#clock.now())) return true;
         const message = `the member ${JSON.stringify(member)} uses the schema ${JSON.stringify(received)}, and this node uses ${JSON.stringify(expected)}. They share no durable maps or ticks, so numbers and ticks can repeat. Give all instances of an application the same schema, and different applications different values of the option cluster`;
         const details = { option: "schema", expected, received };
-        this.#node.trouble(new HearsayError("ERR_OPTION", message, details));
+        this.#reports.add("schema", () => new HearsayError("ERR_OPTION", message, details), false);
         return true;
       }
       case "clusterDiffers":
-        if (this.#reports.passes("cluster", this.#clock.now()))
-          this.#node.trouble(otherClusterError(event.member, event.expected, event.received));
+        this.#reports.add(
+          "cluster",
+          () => otherClusterError(event.member, event.expected, event.received),
+          false,
+        );
         return true;
       default:
         return false;
@@ -93,6 +101,7 @@ export class RowCalls implements Subsystem {
 
   close(): void {
     for (const [call] of this.#open.entries()) this.#abort(call);
+    this.#reports.end();
   }
 
   async #perform(call: number, request: RowStoreCall): Promise<void> {
@@ -101,6 +110,7 @@ export class RowCalls implements Subsystem {
     let outcome: DurableCommand;
     try {
       const answer = await this.#send(request, { signal });
+      this.#hasRecovered = true;
       outcome = { type: "answered", call, answer };
     } catch (error) {
       const mayHaveRun = (error as { mayHaveRun?: unknown } | undefined)?.mayHaveRun !== false;

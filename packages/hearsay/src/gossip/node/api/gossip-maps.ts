@@ -229,7 +229,7 @@ export class GossipMaps {
 
   #warn(key: string, error: HearsayError): void {
     const { troubles } = this.#dependencies;
-    troubles.reportThrottled(key, () => error);
+    troubles.reportLoss(`${error.code} ${key}`, () => error);
     troubles.warnIfUnheard(() => error, error.code);
   }
 }

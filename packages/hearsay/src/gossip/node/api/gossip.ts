@@ -377,7 +377,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         undecodable: ({ topic, origin, err: cause }) => {
           this.#undecodable++;
           const message = `a message of ${origin} on topic ${topic} does not decode: use the same encoding or schema on every node`;
-          this.#troubles.reportThrottled(
+          this.#troubles.reportLoss(
             `topic ${topic}`,
             () => new HearsayError("ERR_INVALID", message, { cause }),
           );
@@ -546,6 +546,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       this.#inquiries.rejectAll(error);
       await this.#driver?.stop();
       await this.#starting?.catch(noop);
+      this.#troubles.end();
       this.#calls.flush();
       if (this.#running !== undefined)
         this.#options.logger.info({ name: this.name }, "node stopped");
