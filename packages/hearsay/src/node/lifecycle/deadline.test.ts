@@ -68,3 +68,11 @@ test.for([
   run.timedOut([...names, ...names]);
   expect(run.trouble).toMatchObject({ received: names, message: expect.stringContaining(end) });
 });
+
+test("a wait reads the input that has arrived before it gives up", async () => {
+  const { clock, deadline } = setUp();
+  const input = new Promise<void>((resolve) => clock.after(5, () => clock.after(5, resolve)));
+  const wait = deadline.wait(input, deadline.limit("work", 10));
+  await clock.advance(10);
+  expect(await wait).toBe(true);
+});

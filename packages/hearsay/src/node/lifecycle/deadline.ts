@@ -5,6 +5,7 @@
  */
 import { later, NEVER, waitFor, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant, PendingWait, WaitDeadline } from "../../core/kernel/index.ts";
+import { afterInput } from "../../runtime/host/clock.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../../runtime/options/network-options.ts";
 
@@ -28,11 +29,14 @@ const CUTOFFS_MS = {
   sockets: 8000,
 } as const;
 
+/** How often a waiting shutdown checks for a stall. A check that is this late has found one. */
+const STALL_CHECK_MS = 50;
+
 export type Cutoff = keyof typeof CUTOFFS_MS;
 
 /** The two time limits of a wait, which ends at whichever comes first. */
 export interface Limit {
-  /** The wait's own deadline. */
+  /** The wait's own deadline, on a clock that stops while the process is stalled. */
   readonly at: Instant;
   /** The fraction of the timeout of `close`, from 0 to 1, after which the next step must begin. */
   readonly share: number;
@@ -42,6 +46,8 @@ export class Deadline {
   readonly #clock: Clock;
   readonly #waits = new LazyMap<PendingWait<boolean>, Limit>();
   #span: { readonly from: Instant; readonly ms: number } | undefined;
+  #stalledMs = 0;
+  #cancelCheck: (() => void) | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -60,15 +66,24 @@ export class Deadline {
     return this.#span !== undefined && this.#clock.now() - this.#span.from >= this.#span.ms / 2;
   }
 
+  /**
+   * How long the process was stalled during the waits. That time counts against the timeout of
+   * `close`, but not against a wait's own deadline, which measures the other members.
+   */
+  get stalledMs(): number {
+    return this.#stalledMs;
+  }
+
   /** Starts the timeout of `close`. Only the first call has an effect. */
   set(timeoutMs: number): void {
     this.#span ??= { from: this.#clock.now(), ms: timeoutMs };
-    for (const [wait, limit] of this.#waits) wait.setDeadline(this.#deadlineOf(limit));
+    this.#moveDeadlines();
   }
 
   limit(cutoff: Cutoff, ownMs: number = Infinity): Limit {
     const share = CUTOFFS_MS[cutoff] / DEFAULT_CLOSE_TIMEOUT_MS;
-    return { at: ownMs === Infinity ? NEVER : later(this.#clock.now(), ownMs), share };
+    const at = ownMs === Infinity ? NEVER : later(this.#clock.now(), ownMs - this.#stalledMs);
+    return { at, share };
   }
 
   leftMs(limit: Limit): number {
@@ -81,7 +96,11 @@ export class Deadline {
       (wait) => {
         this.#waits.set(wait, limit);
         promise.then(() => wait.resolve(true), wait.reject);
-        return () => this.#waits.delete(wait);
+        if (this.#waits.size === 1) this.#checkForStall();
+        return () => {
+          this.#waits.delete(wait);
+          if (this.#waits.size === 0) this.#cancelCheck?.();
+        };
       },
       { deadline: this.#deadlineOf(limit) },
     );
@@ -92,13 +111,28 @@ export class Deadline {
     for (const wait of this.#waits.keys()) wait.reject(error);
   }
 
+  #checkForStall(): void {
+    const at = later(this.#clock.now(), STALL_CHECK_MS);
+    this.#cancelCheck = this.#clock.wake(at, () => {
+      const lateMs = this.#clock.now() - at;
+      this.#checkForStall();
+      if (lateMs < STALL_CHECK_MS) return;
+      this.#stalledMs += lateMs;
+      this.#moveDeadlines();
+    });
+  }
+
+  #moveDeadlines(): void {
+    for (const [wait, limit] of this.#waits) wait.setDeadline(this.#deadlineOf(limit));
+  }
+
   #deadlineOf(limit: Limit): WaitDeadline<boolean> {
-    return { clock: this.#clock, at: this.#endOf(limit), onTimeout: () => false };
+    return { clock: afterInput(this.#clock), at: this.#endOf(limit), onTimeout: () => false };
   }
 
   #endOf({ at, share }: Limit): Instant {
     const span = this.#span;
-    const end = span === undefined ? at : Math.min(at, later(span.from, share * span.ms));
-    return Math.max(end, this.#clock.now()) as Instant;
+    const cutoff = span === undefined ? NEVER : later(span.from, share * span.ms);
+    return Math.max(Math.min(at + this.#stalledMs, cutoff), this.#clock.now()) as Instant;
   }
 }

@@ -193,9 +193,14 @@ export class ShutdownSteps {
   async flushWrites(limit: Limit, flush: MapFlush = "await"): Promise<void> {
     const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
     if (unconfirmed === undefined) return;
+    const { stalledMs } = this.#deadline;
     // `flushAll` has its own timeout, after which it returns the names of the unconfirmed maps.
     const isDone = await this.#deadline.wait(unconfirmed, this.#deadline.limit("snapshots"));
-    this.#run.timedOut(isDone ? await unconfirmed : ["the latest writes to maps"]);
+    const names = isDone ? await unconfirmed : ["the latest writes to maps"];
+    // That timeout does not allow for a stall of this process.
+    const hasTime = this.#deadline.stalledMs > stalledMs && this.#deadline.leftMs(limit) > 0;
+    if (names.length > 0 && hasTime) return this.flushWrites(limit, flush);
+    this.#run.timedOut(names);
   }
 
   /**

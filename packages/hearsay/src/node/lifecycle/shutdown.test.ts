@@ -28,7 +28,9 @@ class Transcript implements Clock {
 
   readonly now = (): Instant => this.#now as Instant;
   readonly epochSeconds = (): number => 0;
-  readonly afterIo = (callback: () => void): void => void this.wake(this.#now + 1, callback);
+  /** A full yield takes 1 ms, so that it is visible. The brief read before a timeout takes no time. */
+  readonly afterIo = (callback: () => void, received?: unknown): void =>
+    void this.wake(this.#now + (received ? 0 : 1), callback);
 
   readonly note = (call: string): void => {
     this.#calls.set(this.#now, [...(this.#calls.get(this.#now) ?? []), call]);

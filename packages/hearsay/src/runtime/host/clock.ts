@@ -58,6 +58,24 @@ export function detached<T>(clock: Pick<Clock, "detached">, task: () => T): T {
   return clock.detached === undefined ? task() : clock.detached(task);
 }
 
+/**
+ * Returns timers that fire only after the waiting input has been delivered. After a stall of the
+ * process, an ordinary timeout would fire before the response that arrived in the meantime.
+ */
+export function afterInput(clock: Clock): Pick<Clock, "wake"> {
+  return {
+    wake(at, callback) {
+      let isCancelled = false;
+      const fire = (): void => void (isCancelled || callback());
+      const cancel = clock.wake(at, () => clock.afterIo(fire, () => 0));
+      return () => {
+        isCancelled = true;
+        cancel();
+      };
+    },
+  };
+}
+
 /** Resolves seeds such as `node1.example:7946` into addresses. */
 export interface Resolver {
   /**

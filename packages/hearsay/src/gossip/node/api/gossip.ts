@@ -41,6 +41,7 @@ import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
 import { NodeEmitter } from "../../../runtime/events/node-emitter.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
+import { afterInput } from "../../../runtime/host/clock.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import type { MachineDriver, DriverStats } from "../../../runtime/driver/driver.ts";
 import type { CommandOf, EventOf, NameArgument } from "../../../runtime/driver/protocol-types.ts";
@@ -501,9 +502,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   async #close(): Promise<void> {
-    const { clock } = this.#ports;
+    const clock = afterInput(this.#ports.clock);
     const { closeTimeoutMs } = this.#options;
-    const startedAt = clock.now();
+    const startedAt = this.#ports.clock.now();
     this.#running?.seeds.command({ type: "close" });
     const ofMaps = "this node's maps, so the maps or their latest writes";
     const ofMessages = "the messages that this node has published or taken over, so they";
