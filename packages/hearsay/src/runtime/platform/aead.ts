@@ -6,6 +6,7 @@ import crypto from "node:crypto";
 import type { CipherGCMTypes, KeyObject } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../../core/codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../../core/codec/index.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
 
 /** 64 bits of the hash are enough to distinguish the keys of a keyring. */
 const FINGERPRINT_DIGITS = 16;
@@ -25,6 +26,13 @@ class AesGcmKey implements AeadKey {
       .slice(0, FINGERPRINT_DIGITS);
     this.#algorithm = `aes-${(8 * bytes.length) as 128 | 192 | 256}-gcm`;
     this.#key = createSecretKey(bytes);
+    try {
+      // Deno has no AES-192-GCM, so every message would fail.
+      crypto.createCipheriv(this.#algorithm, this.#key, new Uint8Array(NONCE_BYTES));
+    } catch (cause) {
+      const message = `a key of ${bytes.length} bytes needs ${this.#algorithm}, which this runtime lacks. Use a key of 32 bytes on all nodes`;
+      throw new HearsayError("ERR_KEY", message, { cause, received: `${bytes.length} bytes` });
+    }
   }
 
   seal(buffer: Uint8Array, start: number, end: number, aad: Uint8Array): void {

@@ -1,4 +1,5 @@
 /** Errors that only the system makes, played on real sockets and files. */
+import crypto from "node:crypto";
 import dgram, { Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -14,6 +15,7 @@ import { DirectoryLock } from "../../cluster/maps/platform/directory-lock.ts";
 import { hasExited } from "./host-process.ts";
 import { PipeLock } from "../../cluster/maps/platform/pipe-lock.ts";
 import { SnapshotFiles } from "../../cluster/maps/platform/snapshot-files.ts";
+import { nodeAead } from "./aead.ts";
 import { TcpStreams } from "./tcp.ts";
 import { UdpDatagrams } from "./udp.ts";
 
@@ -46,7 +48,39 @@ test("an error from another `vm` context, as under a test runner, proves an exit
   expect(hasExited(process.pid)).toBe(true);
 });
 
+test("a key whose cipher the runtime lacks, as on Deno, is refused", () => {
+  vi.spyOn(crypto, "createCipheriv").mockImplementation(() => {
+    throw new Error("Unknown cipher");
+  });
+  expect(() => nodeAead.importKey(new Uint8Array(24))).toThrow(
+    expect.objectContaining({ code: "ERR_KEY", message: expect.stringContaining("aes-192-gcm") }),
+  );
+});
+
 describe("sockets", () => {
+  test("the ICMP error of an earlier datagram, as on Bun, costs no datagram and no report", async () => {
+    const made = vi.spyOn(dgram, "createSocket");
+    const udp = new UdpDatagrams({ bind, receiveBufferBytes: 1 << 16 });
+    const { troubles, address } = await bound(udp);
+    const socket = made.mock.results[0]?.value as UdpSocket;
+    const send = vi.spyOn(socket, "send");
+    const failWith =
+      (code: string) =>
+      (...args: unknown[]) =>
+        queueMicrotask(() => (args.at(-1) as (error: Error) => void)(systemError(code)));
+    socket.emit("error", systemError("ECONNREFUSED"));
+    send
+      .mockImplementationOnce(failWith("ECONNREFUSED"))
+      .mockImplementationOnce(failWith("EHOSTUNREACH"));
+    udp.send(address, Uint8Array.of(1, 2));
+    expect((await once(socket, "message"))[0]).toEqual(Buffer.of(1, 2));
+    expect(troubles).toEqual([]);
+
+    send.mockImplementation(failWith("EHOSTUNREACH"));
+    udp.send(address, Uint8Array.of(3));
+    await expect.poll(() => troubles).toMatchObject([{ code: "ERR_SEND" }]);
+  });
+
   test("an error of the UDP socket is counted and reported", async () => {
     const made = vi.spyOn(dgram, "createSocket");
     const udp = new UdpDatagrams({ bind, receiveBufferBytes: 1 << 16 });

@@ -6,8 +6,8 @@
  *                  └─────── free ◀───────┘
  *
  * `node:dgram` keeps the buffer until it calls back, so each datagram is copied into a slot. The
- * number of sends in flight is limited, and further datagrams are dropped and counted. Nothing is
- * ever sent from a send callback, because a chain of such callbacks starves the event loop.
+ * number of sends in flight is limited, and further datagrams are dropped and counted. A send
+ * callback sends nothing but a few retries, because a chain of callbacks starves the event loop.
  *
  * The operating system drops datagrams too. On Linux, `net.core.rmem_max` silently caps the receive
  * buffer at 208 KiB unless it is raised (see `receiveBufferBytes`).
@@ -68,6 +68,17 @@ const SLOT_BYTES = 2_048;
  * allocate their own buffers.
  */
 const MAX_FREE_SLOTS = 128;
+
+/**
+ * Bun on Linux reports the ICMP error of an earlier datagram as an error of the socket, or as the
+ * failure of the next send, to whichever address. Failure detection handles the lost datagram.
+ */
+const ICMP_ERRORS: ReadonlySet<string> = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH"]);
+/**
+ * How often a datagram is sent again after such an error. One retry is not enough, because another
+ * datagram to a crashed member can precede the retry.
+ */
+const SEND_RETRIES = 8;
 
 type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only" | "handles">>;
 
@@ -201,6 +212,7 @@ export class UdpDatagrams implements DatagramTransport {
 
   #noteError(error: unknown): void {
     const code = systemCode(error);
+    if (ICMP_ERRORS.has(code)) return;
     const describe = (): string => `the UDP socket at ${this.#at} reports ${code}`;
     this.#troubles.note(code, "ERR_SOCKET", describe, error);
   }
@@ -253,25 +265,46 @@ const freeSlots: SendSlot[] = [];
 class SendSlot {
   readonly #memory = Buffer.allocUnsafeSlow(SLOT_BYTES);
   #to = "" as Address;
+  #host = "";
+  #socket: Socket | undefined;
+  #bytes: Uint8Array = this.#memory;
+  #length = 0;
+  #retries = 0;
   #callback: SendCallback | undefined;
 
   send(socket: Socket, to: Address, host: string, bytes: Uint8Array, callback: SendCallback): void {
+    this.#socket = socket;
     this.#to = to;
+    this.#host = host;
     this.#callback = callback;
-    const length = bytes.length;
-    let memory: Uint8Array = this.#memory;
-    if (length > SLOT_BYTES) memory = new Uint8Array(bytes);
-    else memory.set(bytes);
+    this.#length = bytes.length;
+    this.#retries = 0;
+    if (bytes.length > SLOT_BYTES) this.#bytes = new Uint8Array(bytes);
+    else this.#memory.set(bytes);
+    this.#attempt();
+  }
+
+  #attempt(): void {
     try {
-      socket.send(memory, 0, length, addressPort(to), host, this.#done);
+      this.#socket?.send(
+        this.#bytes,
+        0,
+        this.#length,
+        addressPort(this.#to),
+        this.#host,
+        this.#done,
+      );
     } catch (error) {
       this.#done(error);
     }
   }
 
   readonly #done = (error: unknown): void => {
+    if (error && ICMP_ERRORS.has(systemCode(error)) && this.#retries++ < SEND_RETRIES)
+      return this.#attempt();
     const callback = this.#callback;
-    this.#callback = undefined;
+    this.#callback = this.#socket = undefined;
+    this.#bytes = this.#memory;
     if (freeSlots.length < MAX_FREE_SLOTS) freeSlots.push(this);
     callback?.(error ?? undefined, this.#to);
   };
