@@ -17,8 +17,8 @@ const OTHERS = [
   ["nodejs-22", "node"],
   ["nodejs-24", "node"],
   ["nodejs-26", "node"],
-  ["bun", "bun"],
-  ["deno", "deno", "run", "--allow-all", "--no-config", "--node-modules-dir=manual"],
+  ["bun-1.5", "bun"],
+  ["deno-2.9", "deno", "run", "--allow-all", "--no-config", "--node-modules-dir=manual"],
 ] as const;
 
 const lines = OTHERS.map(([name, program, ...flags]) => {
@@ -28,7 +28,7 @@ const lines = OTHERS.map(([name, program, ...flags]) => {
 const isMissing = lines.some(({ length }) => length === 0);
 
 test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : undefined))(
-  "each runtime asks all, hears all, and reads what all have written",
+  "each runtime asks all, hears all, and reads what all have written, also after a crash",
   async () => {
     const TMPDIR = mkdtempSync(join(tmpdir(), "hearsay-runtimes-"));
     const env = {
@@ -38,19 +38,27 @@ test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : 
       DENO_NO_UPDATE_CHECK: "1",
       DO_NOT_TRACK: "1",
     };
-    const all = [[process.execPath], ...lines].map(([program = "", ...flags]) => {
-      const child = spawn(program, [...flags, PROGRAM, "6"], { env });
-      const one = { child, output: "", ended: once(child, "close") };
-      for (const stream of [child.stdout, child.stderr]) {
-        stream.on("data", (chunk: Buffer) => (one.output += chunk.toString()));
-      }
-      return one;
-    });
+    const all = [[process.execPath], [process.execPath], ...lines].map(
+      ([program = "", ...flags]) => {
+        const child = spawn(program, [...flags, PROGRAM, "7"], { env });
+        const one = { child, output: "", ended: once(child, "close") };
+        for (const stream of [child.stdout, child.stderr]) {
+          stream.on("data", (chunk: Buffer) => (one.output += chunk.toString()));
+        }
+        return one;
+      },
+    );
     try {
       const said = () => all.map(({ output }) => output).join("\n--\n");
       await until(said, 2 * START_MS, () => all.every(({ output }) => output.includes("all done")));
       for (const { output } of all) expect(output).toContain(", encrypts, ");
-      for (const { child } of all) child.kill("SIGTERM");
+      const [crashed, ...survivors] = all;
+      crashed?.child.kill("SIGKILL");
+      await until(said, 2 * START_MS, () =>
+        survivors.every(({ output }) => output.includes("survived")),
+      );
+      expect(said()).not.toMatch(/ERR_SEND|ERR_SOCKET/u);
+      for (const { child } of survivors) child.kill("SIGTERM");
       await Promise.all(all.map(({ ended }) => ended));
       expect(readdirSync(join(TMPDIR, `hearsay-${process.getuid?.()}`))).toEqual([]);
     } finally {

@@ -1,4 +1,5 @@
-// One node of runtimes.test.ts. It says "all done" when requests, topics and maps have worked with so many members.
+// One node of runtimes.test.ts. It says "all done" when requests, topics and maps have worked with so many members,
+// and "survived" when one member has crashed and all other members still answer.
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
@@ -8,6 +9,7 @@ const count = Number(process.argv[2]);
 const node = createNode({ requireHandshake: true });
 const [answered, received] = [new Set(), new Set()];
 node.handle("name", () => node.name);
+node.on("trouble", ({ error }) => console.log(error.code, error.message));
 await node.start();
 console.log(node.describe());
 const [topic, map] = [node.topic("names"), node.map("names")];
@@ -22,3 +24,8 @@ while (Math.min(answered.size, received.size, map.size) < count) {
 }
 await topic.publish(node.name);
 console.log("all done");
+
+const living = () => node.members().filter(({ state }) => state === "alive" || state === "suspect");
+while (living().length >= count) await sleep(100);
+const answers = await Promise.all(living().map(({ name }) => node.requestTo(name, "name")));
+console.log(answers.length === count - 1 ? "survived" : `only ${answers.length} members answer`);
