@@ -1,11 +1,13 @@
 /**
  * Finds the banned constructs that oxlint cannot detect in the core folders: the `**` operator,
  * whose result differs between engines in the last bit, and code that hides a global from the
- * linter. .oxlintrc.json lists the banned globals. Usage: `node checks/rules/banned.mjs`.
+ * linter. .oxlintrc.json lists the banned globals. In all packages, it also finds `instanceof` with
+ * a class of bytes. Usage: `node checks/rules/banned.mjs`.
  * @module
  */
+import { join } from "node:path";
 import { reportFindings, runsAs } from "../gate/report.mjs";
-import { isTest, readLibrary, visit } from "./sources.mjs";
+import { isTest, readLibrary, readTree, visit } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
@@ -19,9 +21,9 @@ export function checkBanned(tree) {
   /** @type {Finding[]} */
   const findings = [];
   for (const [file, text] of tree) {
-    if (!isCore(file)) continue;
+    if (isTest(file) || !(isCore(file) || text.includes("instanceof"))) continue;
     visit(file, text, (node, parent, _key, line) => {
-      const message = judge(node, parent, file);
+      const message = judgeInstanceof(node) ?? (isCore(file) ? judge(node, parent, file) : null);
       if (message !== null) findings.push({ file, line: line(), rule: "banned", message });
     });
   }
@@ -34,7 +36,20 @@ export function checkBanned(tree) {
  * @param {string} file
  */
 function isCore(file) {
-  return !isTest(file) && !/^hearsay\/src\/(?:.+\/platform\/|entry\/index\.ts$)/u.test(file);
+  return (
+    !isTest(file) &&
+    !/^(?:hearsay\/src\/(?:.+\/platform\/|entry\/index\.ts$)|(?:adapters|agent)\/)/u.test(file)
+  );
+}
+
+/**
+ * @param {Node} node
+ * @returns {string | null}
+ */
+function judgeInstanceof({ operator, right }) {
+  if (operator !== "instanceof" || !/^(?:Uint8Array|(?:Array)?Buffer)$/u.test(right.name))
+    return null;
+  return "`instanceof` fails for bytes of another realm; use isBytes or viewOfBytes";
 }
 
 /**
@@ -60,6 +75,10 @@ function judge({ type, operator, name, id, declare }, parent, file) {
 
 if (runsAs(import.meta.url)) {
   const tree = readLibrary();
-  const cores = [...tree.keys()].filter(isCore).length;
-  reportFindings("banned tokens", cores, checkBanned(tree), "packages");
+  for (const sources of ["adapters/src", "agent/src"]) {
+    for (const [path, text] of readTree(join(import.meta.dirname, "../../packages", sources)))
+      tree.set(`${sources}/${path}`, text);
+  }
+  const count = [...tree.keys()].filter((file) => !isTest(file)).length;
+  reportFindings("banned tokens", count, checkBanned(tree), "packages");
 }

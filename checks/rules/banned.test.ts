@@ -26,3 +26,12 @@ test.each([
 test("members of Math by name, comments and strings are allowed", () => {
   expect(lines(`Math.sqrt(2); /* 2 ** 3 */ const s = "Math ** 2";`)).toEqual([]);
 });
+
+test.each(["Uint8Array", "ArrayBuffer", "Buffer"])(
+  "instanceof %s is refused, except in tests",
+  (name) => {
+    const text = `x instanceof Error;\nx instanceof ${name};`;
+    const files = ["codec/a.ts", "adapters/src/a.ts", "codec/a.test.ts"];
+    expect(files.map((file) => lines(text, file))).toEqual([[2], [2], []]);
+  },
+);

@@ -13,7 +13,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReadyOptions } from "hearsay";
-import { option, optionError, optionTable } from "hearsay/internal";
+import { option, optionError, optionTable, viewOfBytes } from "hearsay/internal";
 import type { OptionTable } from "hearsay/internal";
 import { expectFrameworkDrain } from "../node/framework-exit.ts";
 import { programNode } from "../node/program-node.ts";
@@ -110,7 +110,11 @@ export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}):
   const { ttl: usualMs, ...resolved } = DRIVER_OPTIONS.resolve(options);
   const open = new OpenStore(programNode(node), "unstorage", resolved);
   const set = async (key: string, value: unknown, { ttl }: ItemOptions = {}): Promise<void> => {
-    await open.store.set(key, bytesOrText(value), ttl === undefined ? usualMs : ttlMsOf(ttl));
+    await open.store.set(
+      key,
+      viewOfBytes(value) ?? value,
+      ttl === undefined ? usualMs : ttlMsOf(ttl),
+    );
   };
   // unstorage calls these methods without `this`.
   return {
@@ -177,10 +181,4 @@ function ttlMsOf(ttl: number): number {
 
 function prefixOfBase(base = ""): string {
   return base === "" || base.endsWith(":") ? base : `${base}:`;
-}
-
-function bytesOrText(value: unknown): unknown {
-  if (value instanceof ArrayBuffer) return new Uint8Array(value);
-  if (!ArrayBuffer.isView(value)) return value;
-  return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 }

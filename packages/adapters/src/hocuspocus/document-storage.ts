@@ -12,6 +12,7 @@
 import { createHash } from "node:crypto";
 import type { HearsayError } from "hearsay";
 import * as Y from "yjs";
+import { isBytes } from "hearsay/internal";
 import type { DocumentPayload, HocuspocusDocument, RunHooks } from "./framework.ts";
 import { storePayloadOf } from "./framework.ts";
 import type { DocumentReplicas } from "./replicas.ts";
@@ -226,7 +227,7 @@ export class DocumentStorage {
         "onLoadDocument",
         { ...this.#load, document: copy },
         (result) => {
-          if (result instanceof Uint8Array) Y.applyUpdate(copy, result);
+          if (isBytes(result)) Y.applyUpdate(copy, result);
           else if (result instanceof Y.Doc && result !== copy) {
             Y.applyUpdate(copy, Y.encodeStateAsUpdate(result));
           }

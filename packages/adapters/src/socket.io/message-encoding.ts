@@ -14,6 +14,7 @@
  *
  * @module
  */
+import { viewOfBytes } from "hearsay/internal";
 
 const MARK = "\u0000";
 const MARK_IN_JSON = '"\\u0000';
@@ -35,7 +36,7 @@ export function encodeMessage(message: unknown, keepsTypes: boolean): Uint8Array
       // Read the original value, because `toJSON` has already turned a Buffer into an array of
       // numbers.
       const given = this[key];
-      const binary = bytesOf(given) ?? bytesOf(value);
+      const binary = viewOfBytes(given) ?? viewOfBytes(value);
       if (binary !== undefined) return `${MARK}b${binaries.push(binary) - 1}`;
       if (typeof value === "string" && value.startsWith(MARK)) return `${MARK}t${value}`;
       if (!keepsTypes) return value;
@@ -81,10 +82,4 @@ export function decodeMessage(bytes: Uint8Array): unknown {
 /** A date with its own `toJSON` method is sent as the result of that method. */
 function isPlainDate(value: unknown): value is Date {
   return value instanceof Date && value.toJSON === Date.prototype.toJSON;
-}
-
-function bytesOf(value: unknown): Uint8Array | undefined {
-  if (value instanceof ArrayBuffer) return new Uint8Array(value);
-  if (!ArrayBuffer.isView(value)) return undefined;
-  return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 }

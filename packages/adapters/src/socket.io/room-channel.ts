@@ -13,7 +13,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
-import { CONVERGENCE_MS } from "hearsay/internal";
+import { CONVERGENCE_MS, isBytes } from "hearsay/internal";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
 import { readFrame, withAge, writeFrame } from "./frames.ts";
@@ -251,7 +251,7 @@ export class RoomChannel {
     const peer = this.#peers.get(server);
     if (peer === undefined || value === null) return;
     const now = this.#program.platform.now();
-    if (value instanceof Uint8Array) peer.inbox.add(readFrame(value, now));
+    if (isBytes(value)) peer.inbox.add(readFrame(value, now));
     else if (value.type === "rooms") this.#onAnnouncement(value, server, peer);
     else if (value.type === "confirmed") {
       const { keys = [], ageMs = 0 } = value.forgotten ?? {};

@@ -13,7 +13,7 @@
 import { randomInt } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { HearsayNode, ReadyOptions } from "hearsay";
-import { CONVERGENCE_MS, optionError } from "hearsay/internal";
+import { CONVERGENCE_MS, isBytes, optionError } from "hearsay/internal";
 import { pause } from "../node/calls.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { readyWithin } from "../node/ready-wait.ts";
@@ -149,7 +149,7 @@ export class SharedStore {
     }
     if (ttlMs <= 0) return void (await this.delete(key));
     const isText = typeof value === "string";
-    if (!isText && !(value instanceof Uint8Array)) {
+    if (!isText && !isBytes(value)) {
       throw optionError("value", "a string or bytes (serialize the value first)", typeof value);
     }
     // Copy the bytes, because the caller may modify them while the write is waiting.

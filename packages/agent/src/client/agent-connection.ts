@@ -2,6 +2,7 @@
  * What all requests to an agent share: the token, timeouts, and readable error messages.
  * @module
  */
+import { isUint8Array } from "node:util/types";
 import { CommandError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type * as z from "zod";
@@ -118,7 +119,7 @@ export class AgentConnection {
     limit: RequestLimit = ANSWER_MS,
     more: Readonly<Record<string, string>> = {},
   ): Promise<AgentAnswer> {
-    const isBytes = body instanceof Uint8Array;
+    const isBytes = isUint8Array(body);
     const type = isBytes ? "application/octet-stream" : "application/json";
     const sent = isBytes ? body : JSON.stringify(body);
     const headers = {

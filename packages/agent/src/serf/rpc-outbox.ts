@@ -9,6 +9,7 @@
  */
 import type { Socket } from "node:net";
 import { Encoder } from "@msgpack/msgpack";
+import { isBytes } from "hearsay/internal";
 import type { RpcBody } from "./rpc-call.ts";
 import { nextTurn } from "../turns.ts";
 
@@ -79,7 +80,7 @@ export class RpcOutbox {
     if (this.#unread > MAX_UNREAD_BYTES) {
       return this.#giveUp(`The client has left more than ${MAX_UNREAD_BYTES >> 20} MiB unread`);
     }
-    const held = body instanceof Uint8Array ? body.length : contentBytes;
+    const held = isBytes(body) ? body.length : contentBytes;
     const bytes = MESSAGE_BYTES + error.length + held;
     this.#queue.push({ seq, error, body, bytes });
     this.#count(bytes);
@@ -160,7 +161,7 @@ function encodeAll(messages: readonly Message[]): Uint8Array {
   const parts: Uint8Array[] = [];
   for (const { seq, error, body } of messages) {
     parts.push(encoder.encode({ Seq: seq, Error: error }));
-    if (body !== undefined) parts.push(body instanceof Uint8Array ? body : encoder.encode(body));
+    if (body !== undefined) parts.push(isBytes(body) ? body : encoder.encode(body));
   }
   return Buffer.concat(parts);
 }

@@ -10,7 +10,7 @@
  */
 import { DEFAULT_LAYER_LIMITS, readLayers } from "../../../hearsay/src/core/codec/index.ts";
 import type { Outgoing, Packet } from "../../../hearsay/src/core/composition/index.ts";
-import { DecodeError } from "../../../hearsay/src/core/kernel/index.ts";
+import { DecodeError, isBytes } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Message } from "../../../hearsay/src/core/kernel/index.ts";
 import type { WorldSend } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
@@ -91,7 +91,7 @@ function isEqual(bytes: ArrayLike<number>, those: Uint8Array, start: number): bo
 function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (isEmpty(a) && isEmpty(b)) return true;
-  if (a instanceof Uint8Array && b instanceof Uint8Array) {
+  if (isBytes(a) && isBytes(b)) {
     return a.length === b.length && isEqual(a, b, 0);
   }
   if (Array.isArray(a) && Array.isArray(b)) {
@@ -106,5 +106,5 @@ function isSame(a: unknown, b: unknown): boolean {
 }
 
 function isEmpty(value: unknown): boolean {
-  return value === undefined || (value instanceof Uint8Array && value.length === 0);
+  return value === undefined || (isBytes(value) && value.length === 0);
 }

@@ -2,6 +2,7 @@
  * Compares and freezes messages as plain data.
  * @module
  */
+import { isBytes } from "../../../hearsay/src/core/kernel/index.ts";
 
 /**
  * Whether two plain values are deeply equal. A field that is `undefined` equals a missing field.
@@ -9,8 +10,8 @@
 export function isSame(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-  if (a instanceof Uint8Array) {
-    return b instanceof Uint8Array && a.length === b.length && a.every((byte, i) => byte === b[i]);
+  if (isBytes(a)) {
+    return isBytes(b) && a.length === b.length && a.every((byte, i) => byte === b[i]);
   }
   if (a instanceof Map || a instanceof Set) {
     return a.constructor === b.constructor && isSame([...(a as never)], [...(b as never)]);

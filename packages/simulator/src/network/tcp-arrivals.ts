@@ -2,7 +2,7 @@
  * The events of streams: segments in flight, and timeouts of the operating systems.
  * @module
  */
-import { ChunkOfPart } from "../../../hearsay/src/core/kernel/index.ts";
+import { ChunkOfPart, isBytes } from "../../../hearsay/src/core/kernel/index.ts";
 import type { StreamId, StreamPart } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Segment, Socket } from "./socket.ts";
 import type { Due } from "../time/timeline.ts";
@@ -26,7 +26,7 @@ export class StreamPartChunk extends ChunkOfPart {
 /** Returns the size of a segment's payload in bytes. */
 export function segmentSize(segment: Segment): number {
   if (typeof segment === "string") return 0;
-  return segment instanceof Uint8Array ? segment.length : segment.size;
+  return isBytes(segment) ? segment.length : segment.size;
 }
 
 /** A segment in flight. */

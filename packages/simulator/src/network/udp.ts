@@ -9,7 +9,7 @@
  */
 import type { Envelope } from "../../../hearsay/src/core/codec/index.ts";
 import type { NodeInput, Packet } from "../../../hearsay/src/core/composition/index.ts";
-import { DecodeError } from "../../../hearsay/src/core/kernel/index.ts";
+import { DecodeError, isBytes } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 import type { OldDatagram } from "./datagram-faults.ts";
 import { CLOGGED, LOST } from "./network.ts";
@@ -205,7 +205,7 @@ export class VirtualUdp {
 
 /** Opening a packet overwrites its bytes, so a second receiver needs a copy. */
 function copyOf(content: Uint8Array | Packet): Uint8Array | Packet {
-  return content instanceof Uint8Array ? content.slice() : content;
+  return isBytes(content) ? content.slice() : content;
 }
 
 /**
@@ -214,7 +214,7 @@ function copyOf(content: Uint8Array | Packet): Uint8Array | Packet {
  */
 export function inputOf(datagram: Datagram, envelope: PacketEnvelope): NodeInput {
   const { from, content, size } = datagram;
-  if (content instanceof Uint8Array) {
+  if (isBytes(content)) {
     return { type: "datagram", from, bytes: envelope.open(content) };
   }
   // Packets travel as objects only if their envelope can add nothing but a checksum, so extra bytes

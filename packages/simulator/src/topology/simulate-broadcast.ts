@@ -6,6 +6,7 @@ import {
   checkInteger,
   checkNames,
   HearsayError,
+  isBytes,
   MINUTE_MS,
   optionError,
 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -219,7 +220,7 @@ function resolveSettings(options: BroadcastSimulation): Settings {
   const topology = resolveTopology(options.topology);
   const last = topology.length - 1;
   if (typeof protocol !== "function") throw optionError("protocol", "a function", protocol);
-  if (!(payload instanceof Uint8Array)) throw optionError("payload", "a Uint8Array", payload);
+  if (!isBytes(payload)) throw optionError("payload", "a Uint8Array", payload);
   if (!(roundMs > 0 && roundMs < Infinity))
     throw optionError("roundMs", "a positive time", roundMs);
   checkInteger("origin", origin, 0, last);

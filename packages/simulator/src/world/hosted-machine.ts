@@ -17,7 +17,7 @@ import type {
   StreamInput,
 } from "../../../hearsay/src/core/composition/index.ts";
 import { RecentTroubles } from "../../../hearsay/src/runtime/driver/recent-troubles.ts";
-import { DecodeError, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import { DecodeError, HearsayError, isBytes } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
   Command,
@@ -227,7 +227,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     }
     this.handle(input);
     // The bytes are valid only during the call. Overwriting them exposes a machine that keeps them.
-    if (datagram.content instanceof Uint8Array) poison(datagram.content);
+    if (isBytes(datagram.content)) poison(datagram.content);
   }
 
   onStream(socket: Socket, input: StreamInput): void {

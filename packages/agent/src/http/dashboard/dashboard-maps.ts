@@ -9,6 +9,7 @@
  */
 import type { HearsayNode, MapView } from "hearsay";
 import * as z from "zod";
+import { isBytes } from "hearsay/internal";
 import { nextSchema } from "../../answers/maps.ts";
 import { ApiError } from "../server/errors.ts";
 import { Listing } from "../server/json-pieces.ts";
@@ -122,7 +123,7 @@ function* sizesOf(node: BrowsedNode): Generator<HeldMapJson | undefined> {
 function shortJson(value: unknown): string {
   let text: string | undefined;
   try {
-    text = value instanceof Uint8Array ? `(${value.length} bytes)` : JSON.stringify(value);
+    text = isBytes(value) ? `(${value.length} bytes)` : JSON.stringify(value);
   } catch {
     // An application's own encoding may produce values that JSON cannot represent.
   }

@@ -3,6 +3,7 @@
  * receives a value as a JSON field.
  * @module
  */
+import { isBytes } from "hearsay/internal";
 import type { ApiRequest } from "../server/exchange.ts";
 import { bodyText, jsonValue } from "../server/json-value.ts";
 
@@ -41,5 +42,5 @@ export function valueOfBody(request: ApiRequest, body: Uint8Array): unknown {
 }
 
 export function valueJson(value: unknown): ValueJson {
-  return value instanceof Uint8Array ? { bytes: Buffer.from(value).toString("base64") } : { value };
+  return isBytes(value) ? { bytes: Buffer.from(value).toString("base64") } : { value };
 }

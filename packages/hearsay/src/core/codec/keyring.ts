@@ -8,7 +8,7 @@
  * @see docs/internals/encryption.md
  * @module
  */
-import { HearsayError } from "../kernel/index.ts";
+import { HearsayError, isBytes } from "../kernel/index.ts";
 import type { Aead, AeadKey } from "./aead.ts";
 import { decodeBase64 } from "./base64.ts";
 import { markOf } from "./secret-mark.ts";
@@ -184,7 +184,7 @@ export class Keyring {
 export function parseKey(key: KeyInput, option = "key"): Uint8Array {
   const expected = "16, 24 or 32 bytes, raw or in base64";
   const bytes = typeof key === "string" ? decodeBase64(key) : key;
-  if (!(bytes instanceof Uint8Array)) {
+  if (!isBytes(bytes)) {
     const received = typeof key === "string" ? `a string of ${key.length} characters` : typeof key;
     throw keyError(`${option}: expected ${expected}, got ${received}`, expected, received, option);
   }

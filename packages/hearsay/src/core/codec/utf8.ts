@@ -51,7 +51,7 @@ export function writeAscii(text: string, target: Uint8Array): boolean {
 export function encodeUtf8(text: string): Uint8Array {
   const ascii = new Uint8Array(text.length);
   if (writeAscii(text, ascii)) return ascii;
-  // Under Jest, `encode` returns an array of another realm, which can fail `instanceof Uint8Array`.
+  // Under Jest, `encode` returns an array of another realm, which fails a user's `instanceof`.
   const bytes = new Uint8Array(utf8Size(text));
   textCoders().encoder.encodeInto(text, bytes);
   return bytes;

@@ -21,6 +21,7 @@
  * @see docs/internals/recording.md#saved-state
  * @module
  */
+import { isBytes } from "./bytes.ts";
 import { HearsayError, invariant } from "./errors.ts";
 import { LazyMap, LazySet } from "./lazy-collections.ts";
 
@@ -94,7 +95,7 @@ export function saveState(machine: object): Saved {
     }
     if (isMap(value)) return new Map(Array.from(value, ([k, v]) => [save(k), save(v)]));
     if (value instanceof Set || value instanceof LazySet) return new Set(Array.from(value, save));
-    if (value instanceof Uint8Array) return new Uint8Array(value);
+    if (isBytes(value)) return new Uint8Array(value);
     if (ArrayBuffer.isView(value)) {
       const type = (value as Uint32Array)[Symbol.toStringTag];
       invariant(type in NUMBER_ARRAYS, `a ${type} cannot be saved`);
@@ -150,7 +151,7 @@ export function restoreState(machine: object, saved: Saved): void {
       for (const item of node) set.add(restore(item));
       return set;
     }
-    if (node instanceof Uint8Array) return keep(new Uint8Array(node));
+    if (isBytes(node)) return keep(new Uint8Array(node));
     const fields = node as Fields;
     const tag = fields[TAG] as string | undefined;
     if (tag === undefined) return restoreFields(fields, keep({}));
@@ -208,7 +209,7 @@ function numbered(value: Saved, nodes: object[]): object[] {
   const tag = fields[TAG];
   if (typeof tag === "number") return nodes;
   nodes.push(value);
-  if (value instanceof Uint8Array || tag === "plug-in") return nodes;
+  if (isBytes(value) || tag === "plug-in") return nodes;
   if (typeof tag === "string" && Object.hasOwn(NUMBER_ARRAYS, tag)) return nodes;
   if (value instanceof Map) {
     for (const [key, entry] of value) numbered(entry, numbered(key, nodes));
@@ -246,7 +247,7 @@ function findCounterparts(
   // The loop also visits the pairs that it adds.
   for (const [node, own] of counterparts) {
     const tag = (node as Fields)[TAG];
-    if (tag === "wiring" || tag === "plug-in" || node instanceof Uint8Array) continue;
+    if (tag === "wiring" || tag === "plug-in" || isBytes(node)) continue;
     if (node instanceof Map && isMap(own)) {
       for (const [key, entry] of own) pair(node.get(key), entry);
     } else for (const key of Object.keys(own)) pair((node as Fields)[key], (own as Fields)[key]);

@@ -23,7 +23,7 @@ import {
   TYPE_BYTE,
   writeCompoundHeader,
 } from "../codec/index.ts";
-import { DecodeError } from "../kernel/index.ts";
+import { DecodeError, isBytes } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
 /** The character "A", which is also valid in base64. */
@@ -136,17 +136,17 @@ export class StreamKeyFilter {
  * that has already been read, and lists of chunks.
  */
 export function clearBuffers(saved: Saved): void {
-  if (typeof saved !== "object" || saved === null || saved instanceof Uint8Array) return;
-  if (Array.isArray(saved) && saved.length > 1 && saved.every((one) => one instanceof Uint8Array)) {
+  if (typeof saved !== "object" || saved === null || isBytes(saved)) return;
+  if (Array.isArray(saved) && saved.length > 1 && saved.every(isBytes)) {
     const stream = new StreamKeyFilter();
     for (const [i, chunk] of saved.entries()) saved[i] = stream.filter(chunk) ?? chunk;
     return;
   }
   const { "@": tag, buffer, start, end, slice } = saved as Record<string, unknown>;
-  if (tag === "StreamReader" && buffer instanceof Uint8Array) {
+  if (tag === "StreamReader" && isBytes(buffer)) {
     buffer.fill(0, 0, start as number).fill(0, end as number);
   }
-  if (tag === "StreamInflater" && slice instanceof Uint8Array) slice.fill(0);
+  if (tag === "StreamInflater" && isBytes(slice)) slice.fill(0);
   const isCollection = saved instanceof Map || saved instanceof Set;
   for (const value of isCollection ? saved.values() : Object.values(saved)) clearBuffers(value);
 }

@@ -4,6 +4,7 @@
  */
 import type { HandshakeUse } from "../codec/index.ts";
 import type { NodeEffects, Packet } from "../composition/index.ts";
+import { isBytes } from "../kernel/index.ts";
 import type { Address, NodeEvent, PeerId, Saved, StreamId, StreamPart } from "../kernel/index.ts";
 import { crcOf } from "./format.ts";
 import type { BytesDigest, RecordedOutput } from "./format.ts";
@@ -106,7 +107,7 @@ export class Outputs implements NodeEffects {
   /** Replaces the application's data in an event, the field `payload`, by its digest. */
   #withoutPayload(event: NodeEvent & { readonly payload?: unknown }): Saved {
     const { payload } = event;
-    return payload instanceof Uint8Array ? { ...event, payload: this.#digest(payload) } : event;
+    return isBytes(payload) ? { ...event, payload: this.#digest(payload) } : event;
   }
 
   #recordWrite(stream: StreamId, bytes: Uint8Array): void {

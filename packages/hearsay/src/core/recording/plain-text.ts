@@ -13,6 +13,7 @@
  * @module
  */
 import { decodeBase64, encodeBase64 } from "../codec/index.ts";
+import { isBytes } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -52,7 +53,7 @@ function toJson(value: Saved, filter: BytesFilter): unknown {
 function objectToJson(value: object, filter: BytesFilter): unknown {
   const convert = (inner: Saved): unknown => toJson(inner, filter);
   if (Array.isArray(value)) return value.map(convert);
-  if (value instanceof Uint8Array) return { $bytes: encodeBase64(filter(value)) };
+  if (isBytes(value)) return { $bytes: encodeBase64(filter(value)) };
   if (value instanceof Map) return { $map: Array.from(value, (pair) => pair.map(convert)) };
   if (value instanceof Set) return { $set: Array.from(value, convert) };
   const fields = Object.entries(value).filter(([, field]) => field !== undefined);

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Field } from "../../core/codec/index.ts";
-import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { HearsayError, isBytes, optionError } from "../../core/kernel/index.ts";
 import type { CrdtOptions } from "./delta-store.ts";
 
 /**
@@ -31,7 +31,7 @@ export class ValueGuard<V> {
   check(value: V): void {
     if (value === undefined)
       throw optionError("value", "a value; use delete() to remove a key", value);
-    const size = value instanceof Uint8Array ? value.length : this.#field.sizeOf(value);
+    const size = isBytes(value) ? value.length : this.#field.sizeOf(value);
     if (size <= this.#maxBytes) return;
     throw new HearsayError(
       "ERR_MESSAGE_TOO_LARGE",

@@ -2,7 +2,7 @@
  * Validates and copies the payloads that an application sends.
  * @module
  */
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, isBytes } from "../../core/kernel/index.ts";
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE` */
 export function checkPayload(
@@ -10,7 +10,7 @@ export function checkPayload(
   limit: number,
   advice: string,
 ): asserts payload is Uint8Array {
-  if (!(payload instanceof Uint8Array)) {
+  if (!isBytes(payload)) {
     throw new HearsayError("ERR_OPTION", `payload: expected a Uint8Array, got ${typeof payload}`, {
       option: "payload",
       expected: "a Uint8Array",

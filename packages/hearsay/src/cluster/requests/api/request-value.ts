@@ -4,7 +4,7 @@
  * @module
  */
 import { decodeUtf8, encodeUtf8, writeAscii } from "../../../core/codec/index.ts";
-import { describeThrown, HearsayError, Slab } from "../../../core/kernel/index.ts";
+import { describeThrown, HearsayError, isBytes, Slab } from "../../../core/kernel/index.ts";
 import { jsonText } from "../../../runtime/encoding/topic-encoding.ts";
 import type { EncodedValue } from "../protocol/index.ts";
 
@@ -14,7 +14,7 @@ const JSON_BYTES = /* @__PURE__ */ new Slab();
 export function encodeValue(value: unknown): EncodedValue {
   if (value === undefined) return { payload: undefined, isJson: false };
   // Copy the bytes, so that the sent value does not change when the caller reuses its buffer.
-  if (value instanceof Uint8Array) return { payload: new Uint8Array(value), isJson: false };
+  if (isBytes(value)) return { payload: new Uint8Array(value), isJson: false };
   return { payload: bytesOf(jsonText(value)), isJson: true };
 }
 

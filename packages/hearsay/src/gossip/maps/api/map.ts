@@ -10,7 +10,13 @@
  * depending on the option `conflict`. See docs/maps.md.
  * @module
  */
-import { abortable, checkInteger, HearsayError, optionError } from "../../../core/kernel/index.ts";
+import {
+  abortable,
+  checkInteger,
+  HearsayError,
+  isBytes,
+  optionError,
+} from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { MapRowChange } from "../protocol/index.ts";
 import { parseJson, isSameEncoding, schemaOf } from "../../../runtime/schemas/schema-encoding.ts";
@@ -576,8 +582,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
     // An application's encoding may reuse its buffer.
-    if (bytes instanceof Uint8Array)
-      return this.#checked(this.#form.encoding ? copyOf(bytes) : bytes);
+    if (isBytes(bytes)) return this.#checked(this.#form.encoding ? copyOf(bytes) : bytes);
     const message = `the encoding of map ${this.name} returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }

@@ -9,11 +9,12 @@
  * @module
  */
 import {
+  callOptionTable,
   checkOptions,
   HearsayError,
+  isBytes,
   option,
   optionError,
-  callOptionTable,
 } from "../../../core/kernel/index.ts";
 import type { Instant, NodeEvent, OptionTable } from "../../../core/kernel/index.ts";
 import { utf8Size } from "../../../core/codec/index.ts";
@@ -305,7 +306,7 @@ export class NodeState {
       const message = `the encoding of the state cannot encode the value of ${key}${why}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
-    if (bytes instanceof Uint8Array) return copyOf(bytes);
+    if (isBytes(bytes)) return copyOf(bytes);
     const message = `the encoding of the state returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }

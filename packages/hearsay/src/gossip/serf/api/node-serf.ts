@@ -8,10 +8,11 @@
  */
 import { encodeUtf8 } from "../../../core/codec/index.ts";
 import {
-  checkOptions,
   abortable,
   checkInteger,
+  checkOptions,
   HearsayError,
+  isBytes,
   LazyMap,
   optionError,
 } from "../../../core/kernel/index.ts";
@@ -403,6 +404,6 @@ export class NodeSerf {
 /** Returns a copy of the payload as bytes, because the caller may modify its array afterwards. */
 function bytesOf(payload: unknown): Uint8Array {
   if (typeof payload === "string") return encodeUtf8(payload);
-  if (payload instanceof Uint8Array) return Uint8Array.from(payload);
+  if (isBytes(payload)) return Uint8Array.from(payload);
   throw optionError("payload", "a string or a Uint8Array", payload);
 }

@@ -12,6 +12,7 @@ import {
   checkOptions,
   describeThrown,
   HearsayError,
+  isBytes,
   NEVER,
   option,
   optionTable,
@@ -586,7 +587,7 @@ export class Topic<T = unknown, Input = any> {
       const message = `the encoding of topic ${this.name} cannot encode this value: ${describeThrown(error).message}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
-    if (bytes instanceof Uint8Array) return bytes;
+    if (isBytes(bytes)) return bytes;
     const message = `the encoding of topic ${this.name} returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
