@@ -223,25 +223,34 @@ test("a listener that keeps failing causes one warning, with its stack", async (
 type WithCallback = (done: (error?: unknown) => void) => unknown;
 
 const CALLBACKS: Record<string, (node: HearsayNode, name: string) => WithCallback[]> = {
+  // An id cannot be saved again after its logout, and the tests repeat these calls.
   "express-session"(node, name) {
     const store = createExpressSessionStore(node, { name });
+    let id = unique();
     return [
-      (done) => store.set("id", session(), done),
-      (done) => store.get("id", done),
-      (done) => store.touch("id", session(), done),
+      (done) => store.set(id, session(), done),
+      (done) => store.get(id, done),
+      (done) => store.touch(id, session(), done),
       (done) => store.all(done),
       (done) => store.length(done),
-      (done) => store.destroy("id", done),
+      (done) => {
+        store.destroy(id, done);
+        id = unique();
+      },
       (done) => store.clear(done),
     ];
   },
   "@fastify/session"(node, name) {
     const store = createFastifySessionStore(node, { name });
+    let id = unique();
     return [
-      (done) => store.set("id", session(), done),
-      (done) => store.get("id", done),
-      (done) => store.compareAndSet("id", "id", session(), done),
-      (done) => store.destroy("id", done),
+      (done) => store.set(id, session(), done),
+      (done) => store.get(id, done),
+      (done) => store.compareAndSet(id, id, session(), done),
+      (done) => {
+        store.destroy(id, done);
+        id = unique();
+      },
     ];
   },
   "@fastify/rate-limit"(node, name) {
