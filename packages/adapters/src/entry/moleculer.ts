@@ -11,7 +11,7 @@
  * @module
  */
 import type { HearsayNode, NodeOptions } from "hearsay";
-import { optionTable } from "hearsay/internal";
+import { optionError, optionTable } from "hearsay/internal";
 import type { OptionTable } from "hearsay/internal";
 import { HearsayTransporter } from "../moleculer/transporter.ts";
 import { stringOption } from "../node/option-rows.ts";
@@ -45,6 +45,10 @@ export function createTransporter(
   options: TransporterOptions = {},
 ): HearsayTransporter {
   const { key } = TRANSPORTER_OPTIONS.resolve(options);
+  if (node !== undefined && !isNode(node) && (node as NodeOptions).name !== undefined) {
+    const expected = "no value, because the node is named after the broker's nodeID";
+    throw optionError("name", expected, (node as NodeOptions).name);
+  }
   const nodeFor = (name: string) => (node === undefined || isNode(node) ? node : { ...node, name });
   return new HearsayTransporter(nodeFor, key);
 }
