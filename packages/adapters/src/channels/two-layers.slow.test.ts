@@ -8,6 +8,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { hearsayBus, hearsayDriver } from "../entry/bentocache.ts";
 import { createProvider } from "../entry/cacheable.ts";
 import { createKeyvStore } from "../entry/keyv.ts";
+import * as versions from "../node/installed-version.ts";
 import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -170,6 +171,11 @@ test("cacheable: a durable store that only shares the cache's name keeps its val
     await expect(store.set("cart", "x".repeat(70_000))).rejects.toThrow("at most");
     expect(await store.get("cart")).toBe("old");
   }));
+
+test("cacheable: a version that ignores the provider is refused", () => {
+  vi.spyOn(versions, "installedVersion").mockReturnValue("2.0.3");
+  expect(() => createProvider()).toThrow("cacheable 2.1.1 or later");
+});
 
 test("cacheable: what a new instance fills before it has met the others stays in their caches", async () => {
   await inVirtualTime(async (cluster) => {

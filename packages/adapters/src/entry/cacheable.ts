@@ -21,8 +21,10 @@ import { Channels, channelsName } from "../channels/channels.ts";
 import type { ChannelsOptions, Envelope } from "../channels/channels.ts";
 import { LatestWrites } from "../channels/latest-writes.ts";
 import { callListener, pause } from "../node/calls.ts";
+import { installedVersion } from "../node/installed-version.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { requireVersion } from "../node/versions.ts";
 import { splitKey } from "../stores/namespaces.ts";
 import { refusalListeners } from "../stores/refusals.ts";
 import type { Refusal } from "../stores/refusals.ts";
@@ -226,5 +228,7 @@ export function createProvider(
   node?: NodeOrOptions,
   options: ChannelsOptions = {},
 ): HearsayProvider {
+  // Earlier versions ignore the option `sync`, so each instance would keep its old copies.
+  requireVersion("cacheable", installedVersion("cacheable"), "2.1.1");
   return new HearsayProvider(node, options);
 }
