@@ -36,6 +36,7 @@ it.each([
   ["--discover shop", "--secret false"],
   ["--discovery dns:shop.invalid", "--secret false"],
   ["--secret SECRET", "--http-open"],
+  ["--discovery local --bind 127.0.0.1", "--http-open"],
   ["--encrypt KEY --bind 127.0.0.1", "--http-open"],
   ["--encrypt KEY --http-token TOKEN RPC", "--rpc-open"],
   ["--secret SECRET --http-open RPC", "--rpc-open"],

@@ -25,10 +25,16 @@ export interface Protection {
  * @throws UsageError
  */
 export function checkOpenPorts(settings: AgentSettings, protection: Protection): string[] {
-  const { hasKey, isSerfs } = protection;
+  const { isSerfs } = protection;
+  const hasKey = protection.hasKey || getsLocalSecret(settings);
   const problems = hasKey ? ofClientPorts(settings, protection) : ofGossip(settings, protection);
   if (problems.length > 0 && !isSerfs) throw new UsageError(`${problems.join(". ")} (ERR_KEY)`);
   return [...problems.map((problem) => `${problem} (ERR_KEY)`), ...notices(settings)];
+}
+
+/** With local discovery, the node takes the secret that the machine's processes have generated. */
+function getsLocalSecret({ discovery, bind, secret }: AgentSettings): boolean {
+  return ["local", "auto"].includes(discovery ?? "") && isLoopback(bind.host) && secret !== "false";
 }
 
 function ofGossip({ bind, secret }: AgentSettings, { isSerfs }: Protection): string[] {

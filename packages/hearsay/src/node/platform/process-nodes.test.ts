@@ -173,7 +173,7 @@ test("a trouble of a node with discovery is a warning of the process if nothing 
 });
 
 test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
-  const first = kept(entry.createNode({ ...LOOPBACK, name: "first" }));
+  const first = kept(entry.createNode({ ...LOOPBACK, name: "first", secret: false }));
   await first.start();
   // The machine has only loopback, and the first node's port stands for the default port.
   vi.spyOn(os, "networkInterfaces").mockReturnValue({});

@@ -20,6 +20,7 @@ import type { DiscoveryOption } from "../../../runtime/options/discovery-options
 import type { NodeOptions } from "../../options/node-options.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import { localDiscovery } from "../../../runtime/platform/discovery/local.ts";
+import { localSecret } from "../../../runtime/platform/discovery/local-secret.ts";
 import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
 import { keyOfSecret } from "../../../runtime/platform/secret-key.ts";
 import { missingSecret } from "../../../runtime/platform/unencrypted.ts";
@@ -52,7 +53,8 @@ export function choose<Metadata>(
   const platform = testPlatformOf(launch) ?? platformOf(launch.env, isContainer);
   const { source, option, reason } = sourceOf(given, launch, platform);
   const isLocal = source === "local";
-  const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
+  const local = isLocal ? localOf(given, launch) : undefined;
+  const discovery = local?.discovery ?? providerIn(source, option);
   const providerName = discovery?.name ?? "its database";
   const { name = nameOf(platform) } = given;
   const addresses = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : addressesOf(given, platform);
@@ -65,6 +67,7 @@ export function choose<Metadata>(
   return {
     options: {
       ...given,
+      ...local,
       ...addresses,
       ...tags,
       ...seeds,
@@ -125,17 +128,29 @@ function providerIn(source: Source["source"], option: string): Discovery | undef
  * Creates the discovery for processes on this machine. Nodes without a common secret could not
  * decrypt each other's messages, so they are not listed to each other.
  */
-function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
+function localOf(given: Given, launch: Launch): { discovery: Discovery; secret?: string } {
+  const { cluster, secret, encryption, transport, bind = "127.0.0.1:0" } = given;
   const application = cluster === undefined ? folderOf(launch) : `the cluster ${cluster}`;
   const run = testRunName(launch);
-  const secrets = typeof secret === "string" ? secretsIn(secret) : [];
-  const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
   const names = [application, ...(cluster === undefined ? linksTo(application, launch) : [])];
-  const identities = (keys.length > 0 ? keys : [""]).flatMap((key) =>
-    names.map((one) => [one, run, key].join("\n")),
-  );
+  const identitiesOf = (text?: string | false): string[] => {
+    const secrets = typeof text === "string" ? secretsIn(text) : [];
+    const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
+    return (keys.length > 0 ? keys : [""]).flatMap((key) =>
+      names.map((one) => [one, run, key].join("\n")),
+    );
+  };
+  const needsSecret =
+    (secret ?? encryption ?? transport) === undefined &&
+    typeof bind === "string" &&
+    isLoopback(bind);
+  const own = needsSecret ? localSecret(identitiesOf) : undefined;
   const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
-  return localDiscovery(identities, name, [application, run].join("\n"));
+  const identities = identitiesOf(own?.secret ?? secret);
+  return {
+    discovery: localDiscovery(identities, name, [application, run].join("\n"), own?.renew),
+    ...(own?.secret !== undefined && { secret: own.secret }),
+  };
 }
 
 /**

@@ -9,50 +9,31 @@
  *
  * A paused process cannot renew its entry, so an expired entry is still listed while its process
  * exists and its port is in use.
- *
- * File operations are synchronous, because the folder is tiny, and they must not wait behind the
- * program's work in the Node.js thread pool.
  * @module
  */
-import crypto from "node:crypto";
 import dgram from "node:dgram";
 import fs from "node:fs";
 import net from "node:net";
-import os from "node:os";
 import { join } from "node:path";
-import { CONVERGENCE_MS, DAY_MS, splitHostPort } from "../../../core/kernel/index.ts";
+import { CONVERGENCE_MS, splitHostPort } from "../../../core/kernel/index.ts";
 import type { Discovery, DiscoveryQuery } from "../../../core/kernel/index.ts";
-import { hasExited, namespaceOf } from "../host-process.ts";
-import { ServiceFailure } from "../services/service-failure.ts";
+import { hasExited } from "../host-process.ts";
 import { systemCode } from "../socket-error.ts";
-import { realTime } from "../real-time.ts";
-import { probe } from "../probes.ts";
-
-/**
- * The entries of other programs are deleted this long after they expired. It is a whole day, so
- * that no paused process loses its entry.
- */
-const STALE_MS = DAY_MS;
-
-interface Entry {
-  readonly group: string;
-  readonly pid: number;
-  readonly address: string;
-  readonly path: string;
-  /** The time since the entry expired. It is negative if the entry has not expired yet. */
-  readonly ageMs: number;
-}
+import { entriesOf, fileOf, groupOf, inFolder, register } from "./local-folder.ts";
+import type { Entry } from "./local-folder.ts";
 
 /**
  * @param identities a node lists the nodes that share at least one of these identities with it
  * @param name the name of the provider in messages
  * @param application identifies the application. Another process that has the same application but
  * no common identity has a different secret.
+ * @param onRenewal is called whenever the node has written its entry
  */
 export function localDiscovery(
   identities: readonly string[],
   name: string,
   application?: string,
+  onRenewal?: (folder: string) => void,
 ): Discovery {
   const groups = identities.map(groupOf);
   const ownGroups = application === undefined ? groups : [...groups, groupOf(application)];
@@ -67,8 +48,8 @@ export function localDiscovery(
     async find(query) {
       const entries = inFolder((folder) => {
         for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);
-        const files = fs.readdirSync(folder);
-        const all = files.flatMap((file) => entryOf(folder, file, ownGroups) ?? []);
+        onRenewal?.(folder);
+        const all = entriesOf(folder, ownGroups);
         const unknownPeer = all.find((entry) => hasOtherSecret(entry, folder, groups));
         if (unknownPeer !== undefined && !hasWarned) warnOfOtherSecret(unknownPeer);
         hasWarned ||= unknownPeer !== undefined;
@@ -93,17 +74,6 @@ export function localDiscovery(
   };
 }
 
-function groupOf(identity: string): string {
-  // The namespaces are part of the group, because containers can share the folder without sharing
-  // loopback or process ids.
-  const text = [identity, namespaceOf("net"), namespaceOf("pid")].join("\n");
-  return crypto.createHash("sha256").update(text).digest("hex").slice(0, 24);
-}
-
-function fileOf(group: string, pid: number, address: string): string {
-  return `${group}_${pid}_${encodeURIComponent(address)}`;
-}
-
 /**
  * Whether the entry belongs to another process of this application with a different secret. This
  * process is ignored, because a process that creates nodes with different secrets does so on
@@ -126,50 +96,6 @@ function warnOfOtherSecret({ pid, address }: Entry): void {
   const fix =
     "Give both the same HEARSAY_SECRET. To keep them apart on purpose, give each its own HEARSAY_CLUSTER";
   process.emitWarning(`${problem}. ${fix}`, { type: "HearsayWarning", code: "ERR_KEY" });
-}
-
-/**
- * Creates or renews an entry. Opening an existing file does not change its modification time, so
- * the entry never looks expired during a renewal.
- */
-function register(path: string, ttlMs: number): void {
-  const expires = new Date(realTime.wallMs() + ttlMs);
-  fs.closeSync(fs.openSync(path, "a"));
-  fs.utimesSync(path, expires, expires);
-}
-
-function entryOf(folder: string, file: string, groups: readonly string[]): Entry | undefined {
-  const [, group, pid, address = ""] = /^([\da-f]+)_([1-9]\d*)_(.+)$/u.exec(file) ?? [];
-  const path = join(folder, file);
-  const stats = fs.statSync(path, { throwIfNoEntry: false });
-  if (group === undefined || stats === undefined) return undefined;
-  const [isOurs, ageMs] = [groups.includes(group), realTime.wallMs() - stats.mtimeMs];
-  if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs.rmSync(path, { force: true });
-  else if (isOurs)
-    return { group, pid: Number(pid), address: decodeURIComponent(address), path, ageMs };
-  return undefined;
-}
-
-/**
- * Calls `act` with the registry's folder, after checking that the folder is private. Other users
- * must not be able to add or read addresses.
- */
-function inFolder<T>(act: (folder: string) => T): T {
-  const uid = process.getuid?.();
-  const folder = join(probe(() => os.tmpdir()) ?? "/tmp", `hearsay-${uid ?? "user"}`);
-  const expected = `the folder ${folder}, open only to this user`;
-  let remedy = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
-  try {
-    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const stats = fs.lstatSync(folder);
-    const isPrivate = uid === undefined || (stats.uid === uid && stats.mode % 0o100 === 0);
-    if (stats.isDirectory() && isPrivate) return act(folder);
-  } catch (cause) {
-    if (systemCode(cause) === "ERR_ACCESS_DENIED")
-      remedy = "allow it with --allow-fs-read and --allow-fs-write";
-    throw new ServiceFailure({ expected, received: systemCode(cause), remedy, cause });
-  }
-  throw new ServiceFailure({ expected, received: "a folder that other users can access", remedy });
 }
 
 /**

@@ -1,0 +1,91 @@
+/**
+ * The secret that keeps the other users of a machine out of a cluster on loopback. It is generated
+ * once for each user, and kept in the private folder of local discovery:
+ *
+ *     TMPDIR/hearsay-UID/secret
+ *
+ * @see docs/internals/discovery.md#the-generated-secret
+ * @module
+ */
+import crypto from "node:crypto";
+import fs from "node:fs";
+import { join } from "node:path";
+import { secretsIn } from "../../options/secret.ts";
+import { probe } from "../probes.ts";
+import { realTime } from "../real-time.ts";
+import { systemCode } from "../socket-error.ts";
+import { entriesOf, fileOf, groupOf, inFolder, register } from "./local-folder.ts";
+
+export interface LocalSecret {
+  /** `undefined` if the application's running nodes do not encrypt, as those of 0.8 do not. */
+  readonly secret: string | undefined;
+  /** Call this whenever the node has renewed its entry. */
+  readonly renew: (folder: string) => void;
+}
+
+/**
+ * Chooses the secret of a new node whose program has given none.
+ * @param identitiesOf returns the identities that the node would have with this secret
+ * @throws HearsayError `ERR_KEY` if the file holds no secret
+ */
+export function localSecret(identitiesOf: (secret?: string) => readonly string[]): LocalSecret {
+  const generated = crypto.randomBytes(32).toString("base64");
+  const stored = probe(() =>
+    inFolder((folder) => {
+      const path = keep(folder, generated);
+      return { path, text: fs.readFileSync(path, "utf8") };
+    }),
+  );
+  // Without the folder, the node finds no other node, and its lookups report why.
+  const secret = stored === undefined ? generated : stored.text.trim();
+  secretsIn(secret, stored?.path);
+  const plain = probe(() =>
+    inFolder((folder) => followPlainNodes(folder, identitiesOf(), identitiesOf(secret))),
+  );
+  return plain ?? { secret, renew: (folder) => void keep(folder, secret) };
+}
+
+/** Returns `undefined` unless the application runs only nodes without a secret. */
+function followPlainNodes(
+  folder: string,
+  plain: readonly string[],
+  encrypted: readonly string[],
+): LocalSecret | undefined {
+  const starting = plain.map((identity) => groupOf(`${identity}\nstarting`));
+  const hasLive = (groups: readonly string[]): boolean => entriesOf(folder, groups).length > 0;
+  if (!hasLive([...plain.map(groupOf), ...starting]) || hasLive(encrypted.map(groupOf))) {
+    return undefined;
+  }
+  // The last running node may exit before this node has its entry. These files make the nodes that
+  // are created in between choose as this node did.
+  const files = starting.map((group) => fileOf(group, process.pid, crypto.randomUUID()));
+  for (const file of files) register(join(folder, file), 0);
+  const renew = (): void => {
+    for (const file of files.splice(0)) fs.rmSync(join(folder, file), { force: true });
+  };
+  return { secret: undefined, renew };
+}
+
+/** Stores the secret unless the folder has one, and returns the path of the file. */
+function keep(folder: string, secret: string): string {
+  const path = join(folder, "secret");
+  try {
+    // Cleaners of temporary folders delete the files that look unused.
+    const now = new Date(realTime.wallMs());
+    fs.utimesSync(path, now, now);
+    return path;
+  } catch (error) {
+    if (systemCode(error) !== "ENOENT") throw error;
+  }
+  // A link appears with its whole content and replaces no file, so concurrent starts agree.
+  const draft = `${path}.${crypto.randomUUID()}`;
+  try {
+    fs.writeFileSync(draft, `${secret}\n`, { mode: 0o600, flush: true });
+    fs.linkSync(draft, path);
+  } catch (error) {
+    if (systemCode(error) !== "EEXIST") throw error;
+  } finally {
+    fs.rmSync(draft, { force: true });
+  }
+  return path;
+}
