@@ -255,13 +255,16 @@ describe("a mistake is refused without showing the secret", () => {
     expect((await run([...CHECK, ...tags.flatMap((tag) => ["--tag", tag])])).status).toBe(0);
   });
 
-  test("a mistyped variable gets a warning, and a weak secret an error", async () => {
-    const { status, output } = await run(CHECK, {
-      HEARSAY_SECRT: SECRET,
-      HEARSAY_SECRET: SENTENCE,
-    });
+  test("a mistyped variable gets a warning", async () => {
+    const { status, output } = await run(CHECK, { HEARSAY_SECRT: SECRET });
+    expect([status, leaksIn(output)]).toEqual([0, []]);
+    expect(output).toContain("HEARSAY_SECRT");
+  });
+
+  test("a weak secret gets an error", async () => {
+    const { status, output } = await run(CHECK, { HEARSAY_SECRET: SENTENCE });
     expect([status === 0, leaksIn(output)]).toEqual([false, []]);
-    expect(output).toMatch(/HEARSAY_SECRT.*weak.*openssl rand/su);
+    expect(output).toMatch(/weak.*openssl rand/u);
   });
 });
 
