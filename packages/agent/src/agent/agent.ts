@@ -23,6 +23,8 @@ import { readinessOf } from "../http/routes/node-readiness.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 import { AgentKeys } from "../http/routes/agent-keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
+import { saveLocalToken } from "../secrets/local-token.ts";
+import type { SavedToken } from "../secrets/local-token.ts";
 import { childEnvironment } from "../configuration/child-environment.ts";
 import { ClusterEvents } from "../serf/cluster-events.ts";
 import { EventHandlers, parseEventHandler } from "../serf/event-handlers.ts";
@@ -164,7 +166,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     refusal = error;
     signals.end("refused");
   });
-  const hasSecret = typeof credentials.secret === "string";
+  const hasSecret = credentials.isLocal || typeof credentials.secret === "string";
   const agentKeys = new AgentKeys(node.keys, keys, settings.keyring, hasSecret);
   const eventLog = new EventLog(logger);
   const hasSerf = areSerfs(settings.applicationVersions);
@@ -200,6 +202,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     throw error;
   });
   let rpc: RpcServer | undefined;
+  let savedToken: SavedToken | undefined;
   let hasLeft = false;
   let hasSavedMembers: boolean;
   const applied = { node: tagged, logger, shown, eventHandlers };
@@ -212,6 +215,10 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   try {
     const ofFile = [...(file?.warnings ?? []), ...(file?.notices ?? [])];
     for (const warning of [...warnings, ...ofFile]) logger.warn(warning);
+    if (credentials.isTokenGenerated) {
+      savedToken = saveLocalToken(http.address, credentials.token as string);
+      logger.info({ file: savedToken.path }, "the HTTP API needs the token in this file");
+    }
     if (!(await start(node, signals))) return EXIT.ok;
     await takeover.resume(node);
     if (settings.replay) await node.serf.replay();
@@ -251,6 +258,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     memberLog.close();
     eventLog.close();
     recordingFile?.close();
+    savedToken?.remove();
     await http.close(HTTP_GRACE_MS);
   }
   if (!hasSavedMaps() || !hasSavedMembers) {

@@ -67,7 +67,9 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
     // A node validates all its options when it is created, and opens nothing until it starts.
     const { database } = (await openDatabase(credentials, settings, { debug: note })) ?? {};
     const logger = { debug() {}, info() {}, warn: note, error: note };
-    const node = createNode({ ...nodeOptions(placed, credentials, file, tags), database, logger });
+    // Local discovery would write its generated secret to a file.
+    const given = credentials.isLocal ? { ...credentials, secret: false as const } : credentials;
+    const node = createNode({ ...nodeOptions(placed, given, file, tags), database, logger });
     try {
       openDurableMaps(node, settings);
     } finally {

@@ -4,13 +4,16 @@
  *     gossip      --encrypt, --keyring or --secret
  *     Serf's RPC  --rpc-auth
  *     HTTP API    --http-token, or else --rpc-auth, because the API can do all that the RPC can
+ *                 with local discovery, a generated token by default
  *                 --http-app-token and --http-read-token have fewer rights
  *
  * @module
  */
+import { randomBytes } from "node:crypto";
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
+import { isLoopback } from "../configuration/host-port.ts";
 import { variableWarnings } from "../configuration/variable-warnings.ts";
 import { exposure } from "../files/small-file.ts";
 import { readApiTokens } from "./api-tokens.ts";
@@ -25,6 +28,9 @@ import type { SecretSource } from "../secrets/secret.ts";
 export interface Credentials extends ApiTokens {
   readonly keys: readonly string[];
   readonly secret: SecretSource["secret"];
+  /** Whether the node uses the secret that local discovery generates. */
+  readonly isLocal: boolean;
+  readonly isTokenGenerated: boolean;
   readonly databaseUrl: string | undefined;
   /** Describes the encryption, to complete the sentence "traffic between members is …". */
   readonly encryption: string;
@@ -54,10 +60,13 @@ export function readCredentials(
       `--serf-config: ${file.path} contains no .json file, so the agent would start without a key; add the files, or remove the option`,
     );
   }
-  const [hasToken, isSerfs] = [tokens.token !== undefined, file?.node !== undefined];
+  const isLocal = !hasKey && secret === undefined && discoversLocally(settings);
+  const isTokenGenerated = isLocal && tokens.token === undefined && !settings.httpOpen;
+  const token = isTokenGenerated ? randomBytes(24).toString("base64url") : tokens.token;
+  const [hasToken, isSerfs] = [token !== undefined, file?.node !== undefined];
   const warnings = [
     ...variableWarnings(env, settings),
-    ...checkOpenPorts(settings, { hasKey, hasToken, isSerfs }),
+    ...checkOpenPorts(settings, { hasKey: hasKey || isLocal, hasToken, isSerfs }),
     ...ofKeys,
     ...ofSecret,
     ...ofDatabase,
@@ -69,9 +78,30 @@ export function readCredentials(
     secret,
     databaseUrl,
     ...tokens,
-    encryption: encryptionOf(settings, hasKey, typeof secret === "string"),
+    token,
+    isLocal,
+    isTokenGenerated,
+    encryption: isLocal
+      ? LOCAL_ENCRYPTION
+      : encryptionOf(settings, hasKey, typeof secret === "string"),
     warnings,
   };
+}
+
+const LOCAL_ENCRYPTION =
+  "encrypted with a generated secret, unless the application already runs without a secret";
+
+function discoversLocally({
+  bind,
+  discovery,
+  join,
+  database,
+  databaseFile,
+}: AgentSettings): boolean {
+  const hasOtherSource = join.length > 0 || (database ?? databaseFile) !== undefined;
+  return (
+    isLoopback(bind.host) && (discovery === "local" || (discovery === "auto" && !hasOtherSource))
+  );
 }
 
 function encryptionOf(settings: AgentSettings, hasKey: boolean, hasSecret: boolean): string {

@@ -40,6 +40,8 @@ it.each([
   ["--encrypt KEY --bind 127.0.0.1", "--http-open"],
   ["--encrypt KEY --http-token TOKEN RPC", "--rpc-open"],
   ["--secret SECRET --http-open RPC", "--rpc-open"],
+  ["--discovery local RPC", "--rpc-open"],
+  ["--discovery local --bind 0.0.0.0", "--secret false"],
 ])("an agent with %s starts only with a credential or %s", async (line, remedy) => {
   const refused = await check(line);
   expect(refused).toMatchObject({ status: 2, stderr: expect.stringContaining(`add ${remedy}`) });
@@ -50,6 +52,7 @@ it.each([
 
 it.each([
   ["--bind 127.0.0.1 --join 127.0.0.1:7000", "127.0.0.1:7946"],
+  ["--discovery local", "127.0.0.1:7946"],
   ["--secret false", "0.0.0.0:7946"],
   ["--secret SECRET --http-token TOKEN", "0.0.0.0:7946"],
   ["--encrypt KEY RPC --rpc-auth sesame", "0.0.0.0:7946"],

@@ -29,7 +29,7 @@ export function checkOpenPorts(settings: AgentSettings, protection: Protection):
   const hasKey = protection.hasKey || getsLocalSecret(settings);
   const problems = hasKey ? ofClientPorts(settings, protection) : ofGossip(settings, protection);
   if (problems.length > 0 && !isSerfs) throw new UsageError(`${problems.join(". ")} (ERR_KEY)`);
-  return [...problems.map((problem) => `${problem} (ERR_KEY)`), ...notices(settings)];
+  return [...problems.map((problem) => `${problem} (ERR_KEY)`), ...notices(settings, protection)];
 }
 
 /** With local discovery, the node takes the secret that the machine's processes have generated. */
@@ -61,12 +61,9 @@ function ofClientPorts(settings: AgentSettings, { hasToken, isSerfs }: Protectio
   return problems;
 }
 
-function notices({
-  isBare,
-  verifyIncoming = true,
-  verifyOutgoing = true,
-}: AgentSettings): string[] {
-  if (isBare === true) {
+function notices(settings: AgentSettings, { hasKey }: Protection): string[] {
+  const { isBare, verifyIncoming = true, verifyOutgoing = true } = settings;
+  if (isBare === true && !hasKey) {
     return [
       "the agent has no secret, so it listens only on loopback, where every user of this machine can join it; to serve a network, add --secret-file FILE, or --secret false if you trust that network (HEARSAY_LOOPBACK)",
     ];

@@ -24,11 +24,12 @@ export interface PlannedPort {
 /** @param mayMove whether the HTTP API falls back to a free port if its port is in use */
 export function plannedPorts(
   settings: AgentSettings,
-  { encryption, token, appToken, readToken }: Credentials,
+  { encryption, token, appToken, readToken, isTokenGenerated }: Credentials,
   mayMove: boolean,
 ): PlannedPort[] {
   const { bind, tcpOnly, http, httpToken, httpTokenFile, rpcAddr, rpcAuth, discover } = settings;
-  const key = (httpToken ?? httpTokenFile) === undefined ? "the key of the RPC" : "its token";
+  const hasOwnToken = isTokenGenerated || (httpToken ?? httpTokenFile) !== undefined;
+  const key = hasOwnToken ? "its token" : "the key of the RPC";
   const others = [
     ...(appToken === undefined ? [] : ["; the application token reaches data, messages and locks"]),
     ...(readToken === undefined ? [] : ["; the read-only token changes nothing"]),

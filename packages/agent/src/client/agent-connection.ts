@@ -8,6 +8,7 @@ import { printable } from "@hearsay/terminal/printable";
 import type * as z from "zod";
 import { errorSchema } from "../answers/errors.ts";
 import { matches } from "../answers/validation.ts";
+import { readLocalToken } from "../secrets/local-token.ts";
 import { UnreadableAnswer } from "./key-pages.ts";
 import { AnswerTimeout, jsonOf, request } from "./request.ts";
 import type { AgentAnswer, RequestLimit } from "./request.ts";
@@ -122,9 +123,10 @@ export class AgentConnection {
     const isBytes = isUint8Array(body);
     const type = isBytes ? "application/octet-stream" : "application/json";
     const sent = isBytes ? body : JSON.stringify(body);
+    const token = this.#token ?? readLocalToken(this.at);
     const headers = {
       ...more,
-      ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
+      ...(token !== undefined && { authorization: `Bearer ${token}` }),
       ...(sent !== undefined && {
         "content-type": type,
         "content-length": Buffer.byteLength(sent),

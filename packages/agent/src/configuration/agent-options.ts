@@ -50,7 +50,7 @@ export const AGENT_OPTIONS = [
     flags: "--bind <host:port>",
     variable: "HEARSAY_BIND",
     description:
-      "address to listen on for UDP and TCP; port 0 picks a free port, and [::] accepts IPv6 and IPv4; a host name is resolved once, at startup, preferring IPv4 (default: 0.0.0.0:7946, or 127.0.0.1:7946 without a secret, keys, remote seeds or discovery)",
+      "address to listen on for UDP and TCP; port 0 picks a free port, and [::] accepts IPv6 and IPv4; a host name is resolved once, at startup, preferring IPv4 (default: 0.0.0.0:7946, or 127.0.0.1:7946 without a secret, keys, or remote seeds or discovery)",
   },
   {
     key: "advertise",
@@ -72,7 +72,7 @@ export const AGENT_OPTIONS = [
     flags: "--discovery <provider>",
     variable: "HEARSAY_DISCOVERY",
     description:
-      "discover members continuously: auto, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…",
+      "discover members continuously: auto, local, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…",
   },
   {
     key: "database",

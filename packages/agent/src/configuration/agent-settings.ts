@@ -212,15 +212,19 @@ export function agentSettings(
 }
 
 /** An agent that needs no network listens on loopback, unless it has Serf's flags or files. */
-function needsNetwork({ join }: AgentSettings, sources: OptionSources): boolean {
+function needsNetwork(
+  { join, discovery = "local" }: AgentSettings,
+  sources: OptionSources,
+): boolean {
   const isLocal = join.every((seed) => isLoopback(splitHostPort(seed)?.host ?? ""));
-  return !isLocal || NETWORK_OPTIONS.some((key) => hasOption(key, sources));
+  return (
+    !isLocal || discovery !== "local" || NETWORK_OPTIONS.some((key) => hasOption(key, sources))
+  );
 }
 
 const NETWORK_OPTIONS = [
   "bind",
   "advertise",
-  "discovery",
   "discover",
   "serfSnapshot",
   "database",
