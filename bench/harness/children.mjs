@@ -65,6 +65,8 @@ export const askAll = (children, question) =>
 
 /** Answers the requests of the parent process. */
 export function serve(answers) {
+  // A node would otherwise transfer its data for seconds, and disturb the next measurement.
+  process.on("SIGTERM", () => process.exit(0));
   process.on("message", async (question) => {
     process.send((await answers[question.type](question)) ?? {});
   });

@@ -278,7 +278,7 @@ describe("what the caller does wrong has a code", () => {
   });
 
   test("an address that is not ours", async () => {
-    const a = make("a", { bind: "192.0.2.1:0" });
+    const a = make("a", { bind: "192.0.2.1:0", secret: false });
     await expect(a.start()).rejects.toMatchObject({ code: "ERR_ADDRESS_UNAVAILABLE" });
   });
 
