@@ -45,6 +45,15 @@ test("a reminder comes after a minute, and names only what is new or persists", 
   expect(await after(1000), "a new outage, however short").toEqual(["EIO"]);
 });
 
+test("a delayed report of an episode that has ended gives its age", async () => {
+  const { recovered, fail, after } = setUp();
+  fail("a");
+  await after(21_000);
+  fail("b");
+  recovered.add("b");
+  expect(await after(40_000)).toEqual(["EIO. This was 40 s ago"]);
+});
+
 test("an earlier report does not hide or delay a different cause", async () => {
   const { fail, after } = setUp();
   fail("a");

@@ -16,7 +16,9 @@ import {
   LazyMap,
   REPORT_INTERVAL_MS,
   RESPONSE_MS,
+  SECOND_MS,
 } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
 /**
@@ -39,6 +41,7 @@ export type ReportTrouble = (error: HearsayError, lasting?: Lasting) => void;
 
 interface Symptom extends Lasting {
   readonly error: HearsayError;
+  readonly at: Instant;
   /** `new` if no report covers the episode, and `repeated` if it has failed since its report. */
   state: "new" | "reported" | "repeated";
 }
@@ -87,7 +90,8 @@ export class LastingTroubles {
     const last = condition.symptoms.get(name);
     const isRepeated = last?.cause === cause && last.state !== "new" && last.persists();
     condition.symptoms.delete(name);
-    condition.symptoms.set(name, { error, ...lasting, state: isRepeated ? "repeated" : "new" });
+    const state = isRepeated ? "repeated" : "new";
+    condition.symptoms.set(name, { error, ...lasting, at: this.#clock.now(), state });
     this.#conditions.set(key, condition);
     if (this.#isEnded && !isRepeated) this.#flush(condition);
     else if (known === undefined) this.#flushIn(RESPONSE_MS, key, condition);
@@ -116,7 +120,7 @@ export class LastingTroubles {
       if (symptom.persists()) symptom.state = "reported";
       else symptoms.delete(symptom.name);
     }
-    if (due.length > 0) this.#report(summaryOf(due));
+    if (due.length > 0) this.#report(summaryOf(due, this.#clock.now()));
   }
 }
 
@@ -135,14 +139,20 @@ export function causeOf(thrown: unknown, name: string): string {
   return `${code} ${message.replaceAll(ownName, "0").replaceAll(VARIABLE_PARTS, "")}`;
 }
 
-/** Returns the latest error, extended with the names of the affected rings, jobs or maps. */
-function summaryOf(symptoms: readonly Symptom[]): HearsayError {
-  const { error, kind } = symptoms.at(-1) as Symptom;
+/**
+ * Returns the latest error, extended with the names of the affected rings, jobs or maps. A delayed
+ * report of episodes that have ended gives their age, because the errors speak of the present.
+ */
+function summaryOf(symptoms: readonly Symptom[], now: Instant): HearsayError {
+  const { error, kind, at } = symptoms.at(-1) as Symptom;
   const { length } = symptoms;
-  if (length === 1) return error;
+  const isPast = now - at > 2 * RESPONSE_MS && !symptoms.some(({ persists }) => persists());
+  if (length === 1 && !isPast) return error;
   const names = symptoms.slice(0, MAX_NAMED).map(({ name }) => name);
   const more = length > MAX_NAMED ? ` and ${length - MAX_NAMED} more` : "";
-  const message = `${error.message}. This affects ${length} ${kind}: ${names.join(", ")}${more}`;
+  const affected = length > 1 ? `. This affects ${length} ${kind}: ${names.join(", ")}${more}` : "";
+  const age = isPast ? `. This was ${Math.round((now - at) / SECOND_MS)} s ago` : "";
+  const message = `${error.message}${affected}${age}`;
   const { code, cause, received } = error;
   return new HearsayError(code, message, { cause, received });
 }
