@@ -142,6 +142,7 @@ test.each([
 
 test.each([
   ['an operator ends a halt of "none" after a leave beside a crash', 2_201_273],
+  ["an operator ends a halt after a failed disk has left two voters, and one crashes", 2_201_428],
   ["a snapshot returns to an arbiter's ring that has started from empty", 2_201_546],
 ])("%s", async (_, seed) => {
   const setup = setupOf(seed, [3, 7]);

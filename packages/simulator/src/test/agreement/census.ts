@@ -56,6 +56,8 @@ export class Census {
   #steady = new Set<Counted>();
   #departures: { readonly instance: Counted; isCrash: boolean }[] = [];
   #disturbedAt: number | undefined;
+  /** The instances whose disks have failed. They leave the voters, and their disks keep the state. */
+  readonly #abstainers = new Set<Counted>();
   /** Losses whose moment the test cannot see: the end of a leave, or the meeting of two rings. */
   #open: Loss[] = [];
   /** Takeovers through an arbiter, since which no replica has returned. */
@@ -112,6 +114,10 @@ export class Census {
     this.#open = [];
   }
 
+  diskFailed(instance: Counted): void {
+    if (this.#steady.has(instance)) this.#abstainers.add(instance);
+  }
+
   diskErased(memory: Memory): void {
     if (this.#departures.some(({ instance }) => instance.memory === memory)) this.#count();
   }
@@ -144,6 +150,7 @@ export class Census {
     this.#unreplaced = calls.length < 3 ? this.#missing : [];
     this.#steady = new Set(this.#present.keys());
     this.#departures = [];
+    this.#abstainers.clear();
     this.#open = [];
     this.#disturbedAt = undefined;
   }
@@ -166,7 +173,9 @@ export class Census {
     if (this.#setup.policy === "none" || this.#unreplaced.length > 0) return false;
     // A fixed quorum counts members, and silence can leave fewer voters.
     if (this.#setup.policy === "quorum" && this.#disturbedAt !== undefined) return false;
-    return !this.#mayBeQuorum(missing.length);
+    const departed = new Set(this.#departures.map(({ instance }) => instance));
+    const abstainers = [...this.#abstainers].filter((one) => !departed.has(one));
+    return !this.#mayBeQuorum(missing.length, abstainers.length);
   }
 
   /** During a fault, the others may not hear of a graceful leave. */
@@ -214,9 +223,9 @@ export class Census {
   }
 
   /** Whether so many of the departed instances may have been a quorum, after the other departures. */
-  #mayBeQuorum(count: number): boolean {
+  #mayBeQuorum(count: number, abstainers = 0): boolean {
     if (count === 0) return false;
-    const voters = this.#fewestVoters - (this.#departures.length - count);
+    const voters = this.#fewestVoters - (this.#departures.length - count) - abstainers;
     const { policy } = this.#setup;
     if (policy === "none" || policy === "arbiter") return count >= voters;
     return 2 * count >= voters || (policy === "oldest" && count >= 2);

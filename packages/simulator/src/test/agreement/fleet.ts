@@ -34,6 +34,7 @@ interface FleetDependencies {
   reopen(process: Process, closedMs: number): Promise<void>;
   /** A fault has ended, or a process starts on a used disk. */
   returned(): void;
+  diskFailed(process: Process): void;
   diskErased(memory: Memory): void;
 }
 
@@ -236,6 +237,10 @@ export class Fleet {
       case "reopen":
         if (process?.isReopening === false) this.#reopen(process, Number(last));
         return true;
+      case "disk":
+        if (process !== undefined && (last === "full" || last === "denied"))
+          this.#dependencies.diskFailed(process);
+        return false;
       case "pause":
       case "slow":
       case "stall":

@@ -98,6 +98,9 @@ export class AgreementTrial implements Trial, Workplace {
       open: (process) => this.#open(process, true),
       reopen: (process, closedMs) => this.#reopen(process, closedMs),
       returned: () => this.#watched.get(MAP_GROUP)?.census.replicaReturned(),
+      diskFailed: (process) => {
+        for (const { census } of this.#watched.values()) census.diskFailed(process);
+      },
       diskErased: (memory) => {
         for (const { census } of this.#watched.values()) census.diskErased(memory);
       },
