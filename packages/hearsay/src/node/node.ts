@@ -13,7 +13,14 @@
 import type { HeartbeatDetection, Judgement } from "../gossip/detection/index.ts";
 import { refusalSentence } from "../cluster/diagnosis/api/index.ts";
 import type { NodeReport, ReportedHalt } from "../cluster/diagnosis/api/index.ts";
-import { checkOptions, abortable, HearsayError, later, optionError } from "../core/kernel/index.ts";
+import {
+  ONLY_SIGNAL,
+  checkOptions,
+  abortable,
+  HearsayError,
+  later,
+  optionError,
+} from "../core/kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../core/kernel/index.ts";
 import {
   explainInWords,
@@ -32,6 +39,7 @@ import type { AggregateOptions, AggregateValue } from "../gossip/aggregation/api
 import type { ChannelListener } from "../cluster/channels/api/listener-calls.ts";
 import type { ReliableChannel } from "../cluster/channels/api/reliable-channel.ts";
 import { nameAndOptions } from "../runtime/schemas/defined-calls.ts";
+import { bufferOf } from "../runtime/options/option-helpers.ts";
 import { DefinedCalls } from "../cluster/requests/api/defined-requests.ts";
 import type { RequestDefinition, ValueDefinition } from "../runtime/schemas/definitions.ts";
 import type { Written } from "../runtime/schemas/schema.ts";
@@ -98,6 +106,9 @@ export interface SendOptions extends AbortOptions {
    */
   readonly reliable?: boolean;
 }
+
+const SEND_NAMES = { reliable: true, signal: true };
+const CLOSE_NAMES = { timeoutMs: true, signal: true };
 
 /**
  * A member of a cluster, created by `createNode`. Most programs need only these methods:
@@ -252,7 +263,7 @@ export class HearsayNode<Metadata = unknown> {
   close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#onCall?.("close");
     return this.#life.calls.run(async () => {
-      const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options);
+      const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options, CLOSE_NAMES);
       NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
       await abortable(
         () => this.#life.calls.detached(() => this.#life.shutdown.close(timeoutMs)),
@@ -353,7 +364,7 @@ export class HearsayNode<Metadata = unknown> {
    * `gone: true`. The list is empty while the node is not running.
    */
   members(options: { readonly gone?: boolean } = {}): MemberView[] {
-    const { gone = false } = checkOptions(options);
+    const { gone = false } = checkOptions(options, { gone: true });
     const now = this.#clock.now();
     const membership = this.#life.running?.membership;
     if (membership === undefined) return [];
@@ -527,21 +538,25 @@ export class HearsayNode<Metadata = unknown> {
    *   `ERR_QUEUE_FULL`, `ERR_SEND`, `ERR_STATE`
    */
   send(to: string, payload: Uint8Array, options: SendOptions = {}): Promise<void> {
-    return this.#life.calls.abortable(async () => {
-      const reliable = options.reliable ?? false;
-      const { messaging } = this.#life.need();
-      const limit = messaging.maxSendBytes(reliable);
-      const advice = reliable ? "split it" : "split it or send it with { reliable: true }";
-      checkPayload(payload, limit, advice);
-      const copy = copyOf(payload);
-      // A member's first message can overtake its answer to this node's join, and the program may
-      // reply to it.
-      const joins = messaging.hasMember(to) ? undefined : this.#life.pendingJoins();
-      if (joins !== undefined) await joins;
-      await this.#life.request("messaging", (id) => {
-        return { type: "send", id, to, payload: copy, reliable };
-      });
-    }, options);
+    return this.#life.calls.abortable(
+      async () => {
+        const reliable = options.reliable ?? false;
+        const { messaging } = this.#life.need();
+        const limit = messaging.maxSendBytes(reliable);
+        const advice = reliable ? "split it" : "split it or send it with { reliable: true }";
+        checkPayload(payload, limit, advice);
+        const copy = copyOf(payload);
+        // A member's first message can overtake its answer to this node's join, and the program may
+        // reply to it.
+        const joins = messaging.hasMember(to) ? undefined : this.#life.pendingJoins();
+        if (joins !== undefined) await joins;
+        await this.#life.request("messaging", (id) => {
+          return { type: "send", id, to, payload: copy, reliable };
+        });
+      },
+      options,
+      SEND_NAMES,
+    );
   }
 
   /**
@@ -566,7 +581,10 @@ export class HearsayNode<Metadata = unknown> {
    */
   ready(options: AbortOptions = {}): Promise<ReadyBy> {
     this.#onCall?.("ready");
-    return this.#life.calls.run(() => this.#life.subsystems.readiness.ready(options), options);
+    return this.#life.calls.run(
+      () => this.#life.subsystems.readiness.ready(checkOptions(options, ONLY_SIGNAL)),
+      options,
+    );
   }
 
   /**
@@ -737,8 +755,8 @@ export class HearsayNode<Metadata = unknown> {
     buffer: Partial<EventBuffer> = {},
     options: { readonly isPassive?: boolean } = {},
   ): AsyncIterableIterator<HearsayEvent | MissedEvents> {
-    const { isPassive = false } = checkOptions(options);
-    const limits = checkEventBuffer({ ...this.#options.eventBuffer, ...checkOptions(buffer) });
+    const { isPassive = false } = checkOptions(options, { isPassive: true });
+    const limits = checkEventBuffer(bufferOf(this.#options.eventBuffer, buffer));
     return isPassive ? this.#life.emitter.observe(limits) : this.#life.emitter.events(limits);
   }
 

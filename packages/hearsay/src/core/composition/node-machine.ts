@@ -14,7 +14,14 @@
  * steps that are performed for each input.
  * @module
  */
-import { assertNever, channelBit, earlier, HearsayError, invariant } from "../kernel/index.ts";
+import {
+  checkParts,
+  assertNever,
+  channelBit,
+  earlier,
+  HearsayError,
+  invariant,
+} from "../kernel/index.ts";
 import { joinChannels, NO_PEER, restoreState, saveState, STREAMS_ONLY } from "../kernel/index.ts";
 import {
   HAS_DIRECTORY,
@@ -104,7 +111,23 @@ export class NodeMachine {
   private announcedNews = true;
 
   constructor(options: NodeMachineOptions) {
-    const { name, address, peers, tenants, overlay, meter, hasHandshake = false } = options;
+    const {
+      name,
+      address,
+      peers,
+      tenants,
+      overlay,
+      meter,
+      hasHandshake = false,
+    } = checkParts(options, {
+      tenants: true,
+      own: true,
+      overlay: true,
+      meter: true,
+      envelopeBytes: true,
+      hasHandshake: true,
+      config: true,
+    });
     const config = resolveCompositionConfig(options.config);
     const registry = WireRegistry.of(tenants);
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);

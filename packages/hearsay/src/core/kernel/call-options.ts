@@ -5,16 +5,18 @@
  * @module
  */
 import { optionError } from "./errors.ts";
-import { optionTable } from "./options.ts";
+import { checkNames, optionTable } from "./options.ts";
 import type { OptionRows, OptionTable, OptionTableSettings } from "./options.ts";
 
 /**
  * Validates and returns the options. `false` and `null` are treated as no options, to allow
  * `isTemporary && { ttlMs }`. The name of a signal is also treated as no options, to allow
  * `process.on("SIGTERM", node.close.bind(node))`.
+ * @param known has a property for each option of the call. Omit it only if an option table checks
+ *   the names afterwards.
  * @throws HearsayError `ERR_OPTION`
  */
-export function checkOptions<T>(options: T): T {
+export function checkOptions<T>(options: T, known?: object): T {
   if (options === undefined) return options;
   if (options === false || options === null || isSignalName(options)) return {} as T;
   if (typeof options !== "object") throw optionError("options", "an object", options);
@@ -22,7 +24,22 @@ export function checkOptions<T>(options: T): T {
     throw optionError("options", "an object with named options", options);
   }
   if ("aborted" in options) throw optionError("options", "an object such as { signal }", options);
+  if (known !== undefined && !isContext(options)) checkNames(options, known, "options");
   return options;
+}
+
+/** The options of a call that takes only `AbortOptions`. */
+export const ONLY_SIGNAL: object = { signal: true };
+
+/**
+ * Whether an object was made for another purpose, and is passed on for its `signal`: an instance of
+ * a class, such as a request or an event, or the argument of a job or a lock.
+ */
+function isContext(options: object): boolean {
+  // Do not compare with `Object.prototype`, because a test runner can have several realms.
+  const prototype: unknown = Object.getPrototypeOf(options);
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return true;
+  return "token" in options && "signal" in options;
 }
 
 function isSignalName(value: unknown): boolean {
@@ -39,4 +56,26 @@ export function callOptionTable<T extends object>(
 ): OptionTable<T> {
   const table = optionTable(rows, settings);
   return { ...table, resolve: (given) => table.resolve(checkOptions(given)) };
+}
+
+/** The fields of the contexts in which nodes and simulators create protocols. */
+// prettier-ignore
+const CONTEXT_NAMES = [
+  "name", "address", "peers", "sampler", "epoch", "now", "datagramBytes",
+  "self", "oracle", "rng", "memory", "index", "neighbours", "peerOf",
+] as const;
+
+/**
+ * Checks the names in the argument of a toolkit class. The fields of a context are always allowed,
+ * for `new Plumtree({ ...context, config })`.
+ * @param own has a property for each other name
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkParts<T extends object>(
+  parts: T,
+  own: NoInfer<Record<Exclude<keyof T, (typeof CONTEXT_NAMES)[number]>, true>>,
+): T {
+  const known: Record<string, true> = { ...own };
+  for (const name of CONTEXT_NAMES) if (name in parts) known[name] = true;
+  return checkOptions(parts, known);
 }

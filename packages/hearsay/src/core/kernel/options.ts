@@ -200,10 +200,8 @@ export function checkNames(given: object, known: object, group?: string): void {
     const path = group === undefined ? name : `${group}.${name}`;
     const example =
       nearest === "bind" ? ' It takes an address and a port, such as "0.0.0.0:7946"' : "";
-    const advice =
-      nearest === undefined
-        ? `the options are ${names.join(", ")}`
-        : `did you mean ${nearest}?${example}`;
+    const all = names.length > 0 ? `the options are ${names.join(", ")}` : "the call takes none";
+    const advice = nearest === undefined ? all : `did you mean ${nearest}?${example}`;
     const message = `${shortenedValue(path)}: there is no such option; ${advice}`;
     throw new HearsayError("ERR_OPTION", message, {
       option: path,

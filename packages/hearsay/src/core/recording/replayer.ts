@@ -9,7 +9,7 @@
  * @module
  */
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";
-import { Sfc32 } from "../kernel/index.ts";
+import { checkOptions, Sfc32 } from "../kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../kernel/index.ts";
 import { Answers } from "./answers.ts";
 import { RECORDING_VERSION, RecordingError, shapeOf } from "./format.ts";
@@ -80,7 +80,8 @@ export class Replayer {
    * @throws RecordingError if the recording has an older version, has no state, or has a state
    *   that the machine cannot restore
    */
-  constructor(recording: Recording, make: MakeReplayed, { name }: ReplayOptions = {}) {
+  constructor(recording: Recording, make: MakeReplayed, options: ReplayOptions = {}) {
+    const { name } = checkOptions(options, { name: true });
     const { version } = recording.head;
     if (version !== RECORDING_VERSION) {
       const expected = `a recording of version ${RECORDING_VERSION}, which this program can replay`;

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { checkParts } from "../../core/kernel/index.ts";
 import type { Instant, Rng } from "../../core/kernel/index.ts";
 import type { Comparison, StoreTurn } from "./store.ts";
 
@@ -42,7 +43,14 @@ export interface ConversationOptions {
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
   // The default is so high that it only stops a comparison that would otherwise never end.
-  const { maxSteps = 100_000, onWords } = options;
+  const { maxSteps = 100_000, onWords } = checkParts(options, {
+    wallMs: true,
+    maxBytes: true,
+    packetBytes: true,
+    maxSteps: true,
+    onWords: true,
+    drop: true,
+  });
   const turn = turnOf(options);
   let [sender, receiver] = [from, to];
   let payload: Uint8Array | undefined = sender.begin(turn);

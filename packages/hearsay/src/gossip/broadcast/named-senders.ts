@@ -8,7 +8,7 @@
  * @module
  */
 import { decodeUtf8, TYPE_BYTE, utf8Size, writeUtf8 } from "../../core/codec/index.ts";
-import { DecodeError, invariant, MAX_NAME_BYTES } from "../../core/kernel/index.ts";
+import { checkParts, DecodeError, invariant, MAX_NAME_BYTES } from "../../core/kernel/index.ts";
 import { restoreState, saveState, wiring } from "../../core/kernel/index.ts";
 import type { Instant, Message, MessageType, PeerId, Peers } from "../../core/kernel/index.ts";
 import type { Rng, Saved, Tenant, TenantEffects } from "../../core/kernel/index.ts";
@@ -47,7 +47,8 @@ export class NamedSenders implements Tenant<Message, PublishCommand> {
   /** The effects of the `handle` call in progress. */
   #effects: TenantEffects | undefined;
 
-  constructor(inner: Tenant<Message, PublishCommand>, { name, peers }: NamedSendersOptions) {
+  constructor(inner: Tenant<Message, PublishCommand>, options: NamedSendersOptions) {
+    const { name, peers } = checkParts(options, {});
     this.name = inner.name;
     this.wire = wiring({
       ...inner.wire,

@@ -122,8 +122,8 @@ export class HybridClock {
   #refused = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ maxDriftMs }: HybridClockOptions = {}) {
-    this.maxDriftMs = HYBRID_CLOCK_OPTIONS.resolve({ maxDriftMs }).maxDriftMs;
+  constructor(options: HybridClockOptions = {}) {
+    this.maxDriftMs = HYBRID_CLOCK_OPTIONS.resolve(options).maxDriftMs;
   }
 
   /** The greatest stamp that this clock has created or observed. */

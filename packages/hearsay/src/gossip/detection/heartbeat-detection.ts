@@ -23,6 +23,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   later,
   NEVER,
@@ -158,7 +159,8 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   readonly #sampler: PeerSampler;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ name, epoch, peers, sampler, config }: HeartbeatDetectionOptions) {
+  constructor(options: HeartbeatDetectionOptions) {
+    const { name, epoch, peers, sampler, config } = checkParts(options, { config: true });
     this.#config = resolveDetectionConfig(config);
     this.#self = name;
     this.#peers = peers;

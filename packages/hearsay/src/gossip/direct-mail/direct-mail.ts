@@ -14,6 +14,7 @@
 import { channelMessage } from "../../core/codec/index.ts";
 import type { WireMessage, Traced } from "../../core/codec/index.ts";
 import {
+  checkParts,
   NEVER,
   NO_PEER,
   registeredChannel,
@@ -81,7 +82,8 @@ export class DirectMail implements Broadcaster<Mail> {
   private readonly publisher: Publisher;
   private sender: PacedSender<Mail> | undefined;
 
-  constructor({ name, epoch, sampler, config }: MailOptions) {
+  constructor(options: MailOptions) {
+    const { name, epoch, sampler, config } = checkParts(options, { config: true });
     this.#config = resolveMailConfig(config);
     this.#sampler = sampler;
     this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });

@@ -8,6 +8,7 @@
 import type { Traced } from "../../core/codec/index.ts";
 import { channelMessage } from "../../core/codec/index.ts";
 import {
+  checkParts,
   NEVER,
   NO_PEER,
   registeredChannel,
@@ -77,7 +78,14 @@ export class Flood implements Broadcaster<FloodMessage> {
   private readonly neighbours: Neighbours;
 
   // `maxOrigins` has the same default as in Plumtree.
-  constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096, frameBytes }: FloodOptions) {
+  constructor(options: FloodOptions) {
+    const {
+      name,
+      epoch,
+      overlay = "hyparview",
+      maxOrigins = 4096,
+      frameBytes,
+    } = checkParts(options, { overlay: true, frameBytes: true, maxOrigins: true });
     this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
     this.publisher = new Publisher({ name, epoch, maxOrigins });
     this.neighbours = new Neighbours(overlay);

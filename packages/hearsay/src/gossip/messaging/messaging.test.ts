@@ -34,7 +34,7 @@ function cluster(count: number, options: { deaf?: number[]; config?: object } = 
   const addressOf = (i: number) => parseAddress(`10.0.0.${i + 1}:1`);
   const nodes = names.map((name, i) => {
     const peers = new PeerTable();
-    const messaging = new Messaging({ name, epoch: 1, peers, ...options });
+    const messaging = new Messaging({ name, epoch: 1, peers, config: options.config ?? {} });
     const herald = new Herald();
     const machine = new NodeMachine({
       name,

@@ -13,7 +13,13 @@
  * @module
  */
 import { NO_BYTES, TYPE_BYTE } from "../../core/codec/index.ts";
-import { assertNever, LivingMembers, NEVER, restoreState } from "../../core/kernel/index.ts";
+import {
+  checkParts,
+  assertNever,
+  LivingMembers,
+  NEVER,
+  restoreState,
+} from "../../core/kernel/index.ts";
 import {
   retransmitLimit,
   saveState,
@@ -81,6 +87,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   private broadcasts = 0;
 
   constructor(options: MessagingOptions) {
+    checkParts(options, { config: true, members: true });
     this.#name = options.name;
     this.epoch = options.epoch;
     this.#peers = options.peers;

@@ -27,6 +27,7 @@
  * @module
  */
 import {
+  checkParts,
   earlier,
   later,
   NEVER,
@@ -146,7 +147,11 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(init: PeerSamplingInit) {
-    const { self, peers, config, rejoinMs, isGone } = init;
+    const { self, peers, config, rejoinMs, isGone } = checkParts(init, {
+      config: true,
+      rejoinMs: true,
+      isGone: true,
+    });
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);

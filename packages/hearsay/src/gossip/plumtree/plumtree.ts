@@ -39,6 +39,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   earlier,
   later,
@@ -163,7 +164,11 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   readonly #peers: Pick<Peers, "understands"> | undefined;
 
   constructor(options: PlumtreeOptions) {
-    const { name, epoch, overlay = "hyparview" } = options;
+    const {
+      name,
+      epoch,
+      overlay = "hyparview",
+    } = checkParts(options, { overlay: true, frameBytes: true, config: true, kept: true });
     const config = resolvePlumtreeConfig(options.config);
     this.#config = config;
     this.#self = name;

@@ -15,6 +15,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   earlier,
   later,
@@ -97,7 +98,13 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   private retryAt: Instant = NEVER;
   private renewAt: Instant = NEVER;
 
-  constructor({ peers, sampler, config, awake = false }: RandomLinksOptions) {
+  constructor(options: RandomLinksOptions) {
+    const {
+      peers,
+      sampler,
+      config,
+      awake = false,
+    } = checkParts(options, { config: true, awake: true });
     this.#peers = peers;
     this.#sampler = sampler;
     this.#config = resolveRandomLinksConfig(config);

@@ -19,6 +19,7 @@
  * @module
  */
 import {
+  checkParts,
   later,
   LazyMap,
   NO_PEER,
@@ -106,10 +107,11 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   readonly #config: RumorConfig;
   readonly #maxPayloadBytes: number;
 
-  constructor({ frameBytes, ...options }: LargeRumorsOptions) {
+  constructor(options: LargeRumorsOptions) {
+    const { frameBytes, ...rumors } = checkParts(options, { frameBytes: true, config: true });
     this.#config = resolveRumorConfig(options.config);
     this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
-    this.inner = new RumorMongering(options);
+    this.inner = new RumorMongering(rumors);
     this.inner.announceWith((peer, ids, effects) => {
       if (this.recipients.push(peer) > MAX_RECIPIENTS) this.recipients.shift();
       this.#sendIds("announce", ids, peer, effects);

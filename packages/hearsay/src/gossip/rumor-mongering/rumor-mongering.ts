@@ -39,6 +39,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   later,
   NEVER,
@@ -135,7 +136,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   /** The start of this node's current cycle. */
   private cycleAt: Instant = -Infinity as Instant;
 
-  constructor({ name, epoch, sampler, config }: RumorOptions) {
+  constructor(options: RumorOptions) {
+    const { name, epoch, sampler, config } = checkParts(options, { config: true });
     this.#config = resolveRumorConfig(config);
     this.#sampler = sampler;
     this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });

@@ -1,9 +1,9 @@
 /**
- * Rejects a value that is passed as a second argument to a method that takes only a name. Callers
- * who know Redis write `node.set("theme", "dark")`, which would store nothing.
+ * Rejects a second argument to a method that takes only a name. Callers who know Redis write
+ * `node.set("theme", "dark")`, which would store nothing, and `{ durable: true }` works only for maps.
  * @module
  */
-import { optionError } from "../../core/kernel/index.ts";
+import { checkOptions, optionError } from "../../core/kernel/index.ts";
 
 const REMEDIES = {
   set: "To store a value, use node.map(name).set(key, value); to add an element, use node.set(name).add(element)",
@@ -12,9 +12,8 @@ const REMEDIES = {
 };
 
 /**
- * Throws if the second argument looks like a value. Numbers and objects are allowed, because
- * `names.map(node.set, node)` passes an index, and programs pass the same options object to all
- * methods that open something.
+ * Throws if the second argument looks like a value or has an option. Numbers are allowed, because
+ * `names.map(node.set, node)` passes an index.
  * @param rest the arguments after the name
  * @throws HearsayError `ERR_OPTION`
  */
@@ -22,7 +21,9 @@ export function checkNoValue(method: keyof typeof REMEDIES, rest: readonly unkno
   const [value, collection] = rest;
   // `forEach` of a `Set` or a `Map` passes a key, and then the collection.
   if (collection instanceof Set || collection instanceof Map) return;
-  if (typeof value !== "string" && typeof value !== "boolean" && !Array.isArray(value)) return;
-  const expected = `none, because node.${method}() takes only a name`;
-  throw optionError("value", expected, value, REMEDIES[method]);
+  if (typeof value === "string" || typeof value === "boolean" || Array.isArray(value)) {
+    const expected = `none, because node.${method}() takes only a name`;
+    throw optionError("value", expected, value, REMEDIES[method]);
+  }
+  if (typeof value === "object") checkOptions(value, {});
 }

@@ -3,8 +3,10 @@
  * runtime layer cannot import.
  * @module
  */
+import { checkParts } from "../../core/kernel/index.ts";
 import type { Tenant } from "../../core/kernel/index.ts";
 import { MachineDriver } from "../../runtime/driver/driver.ts";
+import type { DriverOptions } from "../../runtime/driver/driver.ts";
 import { MemberLists } from "./member-lists.ts";
 
 /**
@@ -15,4 +17,19 @@ import { MemberLists } from "./member-lists.ts";
 export class Driver<T extends Tenant = Tenant> extends MachineDriver<T> {
   /** @internal */
   readonly memberLists: MemberLists = new MemberLists(this);
+
+  constructor(options: DriverOptions<T>) {
+    super(
+      checkParts(options, {
+        transport: true,
+        clock: true,
+        envelope: true,
+        streams: true,
+        allows: true,
+        onEvent: true,
+        onRefused: true,
+        onTrouble: true,
+      }),
+    );
+  }
 }

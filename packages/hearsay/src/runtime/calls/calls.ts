@@ -4,7 +4,7 @@
  * @see docs/guides/development.md#async-context
  * @module
  */
-import { abortable, HearsayError } from "../../core/kernel/index.ts";
+import { checkOptions, ONLY_SIGNAL, abortable, HearsayError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { detached } from "../host/clock.ts";
 import type { Clock } from "../host/clock.ts";
@@ -71,8 +71,12 @@ export class Calls {
   }
 
   /** Like `run`, for a call that does not watch its signal itself. */
-  abortable<T>(call: () => Promise<T>, options: AbortOptions): Promise<T> {
-    return this.run(() => abortable(call, options), options);
+  abortable<T>(
+    call: () => Promise<T>,
+    options: AbortOptions,
+    known: object = ONLY_SIGNAL,
+  ): Promise<T> {
+    return this.run(() => abortable(call, checkOptions(options, known)), options);
   }
 
   /** Wraps a response stream so that each of its steps goes through `run`. */

@@ -15,6 +15,7 @@
  * @module
  */
 import {
+  checkOptions,
   addressBytes,
   addressPort,
   formatAddress,
@@ -61,6 +62,7 @@ export class MemoryNetwork {
   readonly #fabric: Fabric;
 
   constructor(options: MemoryNetworkOptions) {
+    checkOptions(options, { defer: true, lose: true });
     this.#fabric = new Fabric(options);
   }
 

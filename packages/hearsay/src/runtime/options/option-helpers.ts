@@ -2,7 +2,7 @@
  * Types and checks that the option tables of many features share.
  * @module
  */
-import { option, optionError } from "../../core/kernel/index.ts";
+import { checkOptions, option, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions, OptionRow } from "../../core/kernel/index.ts";
 
 /**
@@ -19,6 +19,14 @@ export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
   (signal) => typeof (signal as AbortOptions["signal"])?.addEventListener === "function",
   undefined,
 );
+
+/**
+ * Applies the buffer limits that a reader has passed over those of its node.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function bufferOf<T extends object>(defaults: T, given: Partial<T>): T {
+  return { ...defaults, ...checkOptions(given, defaults) };
+}
 
 /**
  * Validates the options argument of a call.

@@ -9,3 +9,5 @@ export interface ReadyOptions extends AbortOptions {
   /** Rejects instead of resolving with a copy that may be incomplete. @default false */
   readonly complete?: boolean;
 }
+
+export const READY_NAMES: Record<keyof ReadyOptions, true> = { complete: true, signal: true };

@@ -17,6 +17,7 @@
  * @module
  */
 import {
+  checkParts,
   later,
   NEVER,
   NO_PEER,
@@ -101,7 +102,14 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
   private inboxAt: Instant = -Infinity as Instant;
   private before: number | undefined;
 
-  constructor({ aggregate, value, weight = 1, sampler, config }: PushSumOptions) {
+  constructor(options: PushSumOptions) {
+    const {
+      aggregate,
+      value,
+      weight = 1,
+      sampler,
+      config,
+    } = checkParts(options, { aggregate: true, value: true, weight: true, config: true });
     this.#aggregate = aggregate;
     this.value = value;
     this.#initialWeight = weight;

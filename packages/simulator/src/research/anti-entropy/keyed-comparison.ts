@@ -94,11 +94,8 @@ export class KeyedComparison<V> implements Comparison {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(store: KeyedStore<V>, options: KeyedComparisonOptions = {}) {
-    const { rows, resolve } = KEYED_COMPARISON_OPTIONS;
-    // Pick only the comparison's options, because the same object may also contain the options of
-    // the store.
-    const own = Object.fromEntries(Object.entries(options).filter(([name]) => name in rows));
-    const { strategy, direction, fanOut, branching, listed, recentMs } = resolve(own);
+    const { strategy, direction, fanOut, branching, listed, recentMs } =
+      KEYED_COMPARISON_OPTIONS.resolve(options);
     const fanOutBits = 31 - Math.clz32(fanOut);
     this.#strategy = strategy;
     this.#gives = direction !== "pull";

@@ -12,6 +12,7 @@
 import { channelMessage } from "../../../../hearsay/src/core/codec/index.ts";
 import type { WireMessage } from "../../../../hearsay/src/core/codec/index.ts";
 import {
+  checkParts,
   NEVER,
   NO_PEER,
   registeredChannel,
@@ -94,7 +95,11 @@ export class Coordinated implements Broadcaster<Post> {
   private readonly publisher: Publisher;
   private sender: PacedSender<Post> | undefined;
 
-  constructor({ name, epoch, coordinator, sampler, config }: CoordinatedOptions) {
+  constructor(options: CoordinatedOptions) {
+    const { name, epoch, coordinator, sampler, config } = checkParts(options, {
+      coordinator: true,
+      config: true,
+    });
     this.#config = resolveMailConfig(config);
     this.#coordinator = coordinator;
     this.#sampler = sampler;

@@ -15,6 +15,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   Deadlines,
   later,
@@ -108,7 +109,8 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
    */
   private readonly highest = new Map<string, { readonly epoch: number; readonly number: number }>();
 
-  constructor({ name, epoch, branches, config }: SpanningTreeOptions) {
+  constructor(options: SpanningTreeOptions) {
+    const { name, epoch, branches, config } = checkParts(options, { branches: true, config: true });
     this.#config = resolveTreeConfig(config);
     this.#branches = branches;
     const { maxOrigins, maxKept, maxKeptBytes } = this.#config;

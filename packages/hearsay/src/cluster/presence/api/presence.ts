@@ -7,6 +7,7 @@
  */
 import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import { READY_NAMES } from "../../../runtime/options/ready-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import { jsonText } from "../../../runtime/encoding/topic-encoding.ts";
@@ -77,11 +78,15 @@ export class Presence<Meta = unknown> {
    *   instances are unreachable; `ERR_OPTION`; the signal's reason if the signal aborts
    */
   ready(options: ReadyOptions = {}): Promise<void> {
-    return this.#node.calls.abortable(async () => {
-      const { complete = false } = options;
-      if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
-      await this.#node.ready(complete);
-    }, options);
+    return this.#node.calls.abortable(
+      async () => {
+        const { complete = false } = options;
+        if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
+        await this.#node.ready(complete);
+      },
+      options,
+      READY_NAMES,
+    );
   }
 
   /**

@@ -25,6 +25,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   Deadlines,
   earlier,
@@ -124,7 +125,12 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   private handlings = 0;
 
   constructor(options: RequestsOptions) {
-    const { name, peers, maxFrameBytes = MAX_REQUEST_BYTES, config: given } = options;
+    const {
+      name,
+      peers,
+      maxFrameBytes = MAX_REQUEST_BYTES,
+      config: given,
+    } = checkParts(options, { maxFrameBytes: true, config: true, members: true });
     const config = resolveRequestsConfig(given);
     const { maxWaitingBytes: fullBytes, maxMembers: maxLinks } = config;
     const sessions = { fullBytes, maxLinks };

@@ -15,6 +15,7 @@
  * @module
  */
 import {
+  ONLY_SIGNAL,
   checkOptions,
   HearsayError,
   later,
@@ -141,7 +142,7 @@ export class SingleJob {
   stop(options: AbortOptions = {}): Promise<void> {
     const { calls } = this.#ports.rings.host;
     return calls.run(async () => {
-      checkOptions(options);
+      checkOptions(options, ONLY_SIGNAL);
       calls.detached(() => this.#finish());
       if (this.#call?.isOverdue === true) return;
       await untilAborted(Promise.race([this.#ended, this.#overdue.wait()]), options);

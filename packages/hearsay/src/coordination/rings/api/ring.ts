@@ -10,6 +10,7 @@
 import { MAX_CLAIM_KEY_BYTES } from "../../agreement/protocol/index.ts";
 import type { Halt } from "../../agreement/protocol/index.ts";
 import {
+  ONLY_SIGNAL,
   checkOptions,
   checkInteger,
   HearsayError,
@@ -28,6 +29,7 @@ import {
 import type { CurrentOwners, NoOwnerReason, Refused } from "../../../cluster/ownership/index.ts";
 import type { MemberView } from "../../../gossip/swim/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
+import { bufferOf } from "../../../runtime/options/option-helpers.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Group } from "../../agreement/api/group.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
@@ -139,7 +141,10 @@ export class Ring {
    *   aborts
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#rings.host.calls.run(() => this.#ready.wait(options), options);
+    return this.#rings.host.calls.run(
+      () => this.#ready.wait(checkOptions(options, ONLY_SIGNAL)),
+      options,
+    );
   }
 
   /**
@@ -219,7 +224,7 @@ export class Ring {
    * overflows, the oldest changes are dropped, and a `missed` item reports their number.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
-    return this.#emitter.events({ ...this.#rings.buffer, ...checkOptions(buffer) });
+    return this.#emitter.events(bufferOf(this.#rings.buffer, buffer));
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<RingChange | MissedEvents> {

@@ -11,9 +11,10 @@
  */
 import { quantileOf } from "../protocol/index.ts";
 import type { Aggregated, AggregateResult } from "../protocol/index.ts";
-import { checkOptions, Waiters } from "../../../core/kernel/index.ts";
+import { ONLY_SIGNAL, checkOptions, Waiters } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
+import { bufferOf } from "../../../runtime/options/option-helpers.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
@@ -112,6 +113,7 @@ export class Aggregate {
    */
   next(options: AbortOptions = {}): Promise<AggregateResult> {
     return this.#dependencies.calls.run(() => {
+      checkOptions(options, ONLY_SIGNAL);
       if (this.#ended !== undefined) return Promise.reject(this.#ended);
       this.#dependencies.want();
       return this.#waiting.wait(options);
@@ -137,8 +139,9 @@ export class Aggregate {
    * their number.
    */
   results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
+    const limits = bufferOf(this.#dependencies.buffer, buffer);
     this.#begin();
-    return this.#emitter.events({ ...this.#dependencies.buffer, ...checkOptions(buffer) }, () => {
+    return this.#emitter.events(limits, () => {
       this.#readers--;
     });
   }

@@ -23,6 +23,7 @@
  */
 import { utf8Size } from "../../../core/codec/index.ts";
 import {
+  checkParts,
   assertNever,
   earlier,
   later,
@@ -97,7 +98,8 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   #events: (Aggregated | ValueWanted)[] | undefined = undefined;
   #reaches: ((peer: PeerId) => boolean) | undefined = undefined;
 
-  constructor({ sampler, config, nodes = 1 }: AveragingOptions) {
+  constructor(options: AveragingOptions) {
+    const { sampler, config, nodes = 1 } = checkParts(options, { config: true, nodes: true });
     this.#config = resolveAveragingConfig(config);
     this.#sampler = sampler;
     this.table = new EpochTable(nodes);

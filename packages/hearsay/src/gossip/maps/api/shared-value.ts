@@ -16,7 +16,7 @@ import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { asObject } from "../../../runtime/options/option-helpers.ts";
+import { asObject, bufferOf } from "../../../runtime/options/option-helpers.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type {
   ClearOptions,
@@ -27,6 +27,7 @@ import type {
 import { partialError } from "./map-reports.ts";
 import type { KeyUpdates, MapTable, ScannedPage } from "./map-backend.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
+import { READY_NAMES } from "../../../runtime/options/ready-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
@@ -168,7 +169,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    */
   ready(options: ReadyOptions = {}): Promise<void> {
     return this.ports.calls.run(() => {
-      if (options?.complete === undefined) return this.ports.ready(options);
+      if (checkOptions(options, READY_NAMES).complete === undefined)
+        return this.ports.ready(options);
       return this.#readyAs(options);
     }, options);
   }
@@ -205,7 +207,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * current values again after such an item.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
-    const changes = this.#emitter.events({ ...this.ports.buffer, ...checkOptions(buffer) }, () => {
+    const changes = this.#emitter.events(bufferOf(this.ports.buffer, buffer), () => {
       this.#watchers--;
     });
     this.#watchers++;

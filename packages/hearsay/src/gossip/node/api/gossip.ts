@@ -6,6 +6,8 @@
 import "./protocol-table.ts";
 import type { NodeStats } from "../../../core/composition/index.ts";
 import {
+  checkOptions,
+  ONLY_SIGNAL,
   HearsayError,
   Latch,
   later,
@@ -225,7 +227,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#calls.run(() => this.#ready.wait(options), options);
+    return this.#calls.run(() => this.#ready.wait(checkOptions(options, ONLY_SIGNAL)), options);
   }
 
   /**
@@ -374,7 +376,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         publications: {
           publish: (topic, bytes) => this.#need().publications.publish(topic, bytes),
         },
-        ready: (_, options) => this.#ready.wait(options),
+        ready: (_, options) => this.#ready.wait(checkOptions(options, ONLY_SIGNAL)),
         undecodable: ({ topic, origin, err: cause }) => {
           this.#undecodable++;
           const message = `a message of ${origin} on topic ${topic} does not decode: use the same encoding or schema on every node`;

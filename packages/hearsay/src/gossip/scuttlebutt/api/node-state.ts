@@ -224,7 +224,7 @@ export class NodeState {
     handler: (change: StateChange<T>) => void,
     options: StateWatchOptions = {},
   ): Unsubscribe {
-    checkOptions(options);
+    checkOptions(options, WATCH_NAMES);
     const filtered = (change: StateChange<unknown>): unknown =>
       isWatched(change, options) && handler(change as StateChange<T>);
     const offs = [this.#emitter.on("set", filtered), this.#emitter.on("delete", filtered)];
@@ -246,9 +246,10 @@ export class NodeState {
   changes<T = unknown>(
     options: StateWatchOptions & Partial<EventBuffer> = {},
   ): AsyncIterableIterator<StateChange<T> | MissedEvents> {
-    const { member, key, ...buffer } = checkOptions(options);
+    const defaults = this.#dependencies.buffer;
+    const { member, key, ...buffer } = checkOptions(options, { ...WATCH_NAMES, ...defaults });
     this.#watchers++;
-    const all = this.#emitter.events({ ...this.#dependencies.buffer, ...buffer }, () => {
+    const all = this.#emitter.events({ ...defaults, ...buffer }, () => {
       this.#watchers--;
     });
     const watched = { ...(member !== undefined && { member }), ...(key !== undefined && { key }) };
@@ -343,6 +344,8 @@ class WatchedChanges<T> implements AsyncIterableIterator<StateChange<T> | Missed
     return (this.#all.return as () => Promise<IteratorResult<MissedEvents>>).call(this.#all);
   }
 }
+
+const WATCH_NAMES = { member: true, key: true };
 
 function isWatched(change: StateChange<unknown>, { member, key }: StateWatchOptions): boolean {
   return (

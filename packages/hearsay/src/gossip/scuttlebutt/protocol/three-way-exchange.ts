@@ -19,6 +19,7 @@
  * @module
  */
 import {
+  checkParts,
   assertNever,
   earlier,
   later,
@@ -125,7 +126,8 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   private answers = 0;
   private roundAt: Instant = NEVER;
 
-  constructor({ name, epoch, peers, sampler, config }: ThreeWayExchangeOptions) {
+  constructor(options: ThreeWayExchangeOptions) {
+    const { name, epoch, peers, sampler, config } = checkParts(options, { config: true });
     this.#self = name;
     this.#peers = peers;
     this.#config = resolveStateConfig(config);

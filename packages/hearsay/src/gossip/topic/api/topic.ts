@@ -9,6 +9,7 @@
  */
 import type { Delivered } from "../../broadcast/index.ts";
 import {
+  ONLY_SIGNAL,
   checkOptions,
   describeThrown,
   HearsayError,
@@ -20,6 +21,7 @@ import {
 import type { AbortOptions, Instant, OptionTable } from "../../../core/kernel/index.ts";
 import { unpackPayloads } from "../../broadcast/packed-payloads.ts";
 import { schemaOf } from "../../../runtime/schemas/schema-encoding.ts";
+import { bufferOf } from "../../../runtime/options/option-helpers.ts";
 import type { SchemaEncoding } from "../../../runtime/schemas/schema-encoding.ts";
 import type { Written } from "../../../runtime/schemas/schema.ts";
 import { valueOf } from "../../../runtime/schemas/validator.ts";
@@ -237,7 +239,10 @@ export class Topic<T = unknown, Input = any> {
    * @throws HearsayError `ERR_STATE` if the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#owner.calls.run(() => this.#owner.ready(this.name, options), options);
+    return this.#owner.calls.run(
+      () => this.#owner.ready(this.name, checkOptions(options, ONLY_SIGNAL)),
+      options,
+    );
   }
 
   /**
@@ -294,9 +299,9 @@ export class Topic<T = unknown, Input = any> {
   messages(
     buffer: Partial<EventBuffer> = {},
   ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
-    this.#count(1);
     const isHistory = (message: object): boolean => HISTORY.has(message);
-    const limits = { ...this.#owner.buffer, ...checkOptions(buffer), isHistory };
+    const limits = { ...bufferOf(this.#owner.buffer, buffer), isHistory };
+    this.#count(1);
     return this.#emitter.events(limits, () => this.#count(-1));
   }
 
