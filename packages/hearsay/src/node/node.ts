@@ -74,7 +74,11 @@ import type { RingView } from "../coordination/rings/api/ring-view.ts";
 import type { Ring } from "../coordination/rings/api/ring.ts";
 import type { Rings } from "../coordination/rings/api/rings.ts";
 import { Presence } from "../cluster/presence/api/presence.ts";
-import type { HandlerArgument, RequestOptions } from "../runtime/options/request-options.ts";
+import type {
+  HandlerArgument,
+  RequestArguments,
+  RequestOptions,
+} from "../runtime/options/request-options.ts";
 import type { NodeSerf } from "../gossip/serf/api/node-serf.ts";
 import type { HeldLock, LockOptions } from "../coordination/locks/api/locks.ts";
 import type { ClusterWork } from "../coordination/locks/api/cluster-work.ts";
@@ -790,8 +794,7 @@ export class HearsayNode<Metadata = unknown> {
   request<Answer = unknown, Value = unknown, Input = any>(
     name: string | RequestDefinition<Value, Answer, Input>,
     key: string,
-    value?: NoInfer<Written<Value, Input>>,
-    options: RequestOptions = {},
+    ...[value, options = {}]: RequestArguments<NoInfer<Written<Value, Input>>>
   ): Promise<Answer> {
     this.#onCall?.("request");
     const requests = this.#life.subsystems.need("requests");
@@ -811,8 +814,7 @@ export class HearsayNode<Metadata = unknown> {
   stream<Part = unknown, Value = unknown, Input = any>(
     name: string | RequestDefinition<Value, Part, Input>,
     key: string,
-    value?: NoInfer<Written<Value, Input>>,
-    options: RequestOptions = {},
+    ...[value, options = {}]: RequestArguments<NoInfer<Written<Value, Input>>>
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.subsystems.need("requests");
     const parts = this.#defined.stream(name, value, options, (text, sent) =>
@@ -834,8 +836,7 @@ export class HearsayNode<Metadata = unknown> {
   requestTo<Answer = unknown, Value = unknown, Input = any>(
     member: string,
     name: string | RequestDefinition<Value, Answer, Input>,
-    value?: NoInfer<Written<Value, Input>>,
-    options: RequestOptions = {},
+    ...[value, options = {}]: RequestArguments<NoInfer<Written<Value, Input>>>
   ): Promise<Answer> {
     const requests = this.#life.subsystems.need("requests");
     const call = (): Promise<Answer> =>
@@ -855,8 +856,7 @@ export class HearsayNode<Metadata = unknown> {
   streamFrom<Part = unknown, Value = unknown, Input = any>(
     member: string,
     name: string | RequestDefinition<Value, Part, Input>,
-    value?: NoInfer<Written<Value, Input>>,
-    options: RequestOptions = {},
+    ...[value, options = {}]: RequestArguments<NoInfer<Written<Value, Input>>>
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.subsystems.need("requests");
     const parts = this.#defined.stream(name, value, options, (text, sent) =>

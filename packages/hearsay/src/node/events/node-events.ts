@@ -40,7 +40,9 @@ export type HearsayEvent =
   | UdpBlockedEvent
   | UdpRestoredEvent
   | MessageEvent
-  | NeighbourEvent
+  // A listener gets the alternative with exactly its `type`, so each type needs its own.
+  | (NeighbourEvent & { readonly type: "neighbourUp" })
+  | (NeighbourEvent & { readonly type: "neighbourDown" })
   | Skipped
   | JudgementEvent
   | MapReadyEvent

@@ -84,6 +84,8 @@ function genericsEnd(declaration: string): number {
 }
 
 function nameOf(parameter: string): string {
+  const [, elements] = /^\.{3}\[([^\]]*)\]/.exec(parameter) ?? [];
+  if (elements !== undefined) return elements.replaceAll(/(\w+)[^,]*/g, "$1?");
   const [, fields] = /^\{([^}]*)\}/.exec(parameter) ?? [];
   if (fields !== undefined) {
     const names = fields.split(",").map((field) => field.trim().split(/[\s:=]/)[0] ?? "");

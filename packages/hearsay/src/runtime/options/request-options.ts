@@ -28,6 +28,11 @@ export interface RequestOptions extends AbortOptions {
   readonly retry?: boolean;
 }
 
+/** The last arguments of a request. The value is optional only if its type allows `undefined`. */
+export type RequestArguments<Value> =
+  | [value: Value, options?: RequestOptions]
+  | (undefined extends Value ? [value?: Value, options?: RequestOptions] : never);
+
 /** The second argument of a request handler. */
 export interface ReceivedRequest {
   /** The name of the member that sent the request, which can be this node. */
