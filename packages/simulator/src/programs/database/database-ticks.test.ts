@@ -61,6 +61,28 @@ describe("with a database", () => {
     expect([...fleet.skipped]).toEqual([]);
   });
 
+  test("a key lasts three days, unless its call passes ttlMs", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const database = new VirtualDatabase(cluster);
+    /** Starts an instance after a pause, and returns the rows after its clean-up, and its results. */
+    const after = async (hours: number): Promise<unknown[]> => {
+      await cluster.sleep(hours * 3_600_000);
+      const node = await cluster.launch({ name: `n${hours}`, seeds: [`n${hours}`], database });
+      const ring = node.ring("cron");
+      await cluster.sleep("30s");
+      const rows = database.rowCount;
+      return cluster.run(async () => {
+        const results = [await ring.once("default"), await ring.once("short", { ttlMs: 300_000 })];
+        await node.close();
+        return [rows, ...results];
+      });
+    };
+    const [rows, ...first] = await after(0);
+    expect(first).toEqual([true, true]);
+    expect(await after(71)).toEqual([Number(rows) + 1, false, true]);
+    expect(await after(2)).toEqual([rows, true, true]);
+  });
+
   test("ticks spread over the members, and cost one claim each", async () => {
     const { cluster, database, nodes } = await formed(["a", "b", "c"]);
     await cluster.sleep("2s");

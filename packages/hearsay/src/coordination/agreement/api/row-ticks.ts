@@ -128,7 +128,7 @@ export class RowTicks {
   }
 
   async #decide(call: Call): Promise<boolean> {
-    const { group, name, ttlMs, controller } = call;
+    const { group, name, ttlMs, keepMs = TICK_MEMORY_FACTOR * ttlMs, controller } = call;
     const { host } = this.#groups;
     const { signal } = controller;
     this.#review(call);
@@ -143,7 +143,7 @@ export class RowTicks {
       const options = { signal, granted, lookbackMs: ttlMs };
       if (!(await claimInRing(group, call, this.#groups, options))) return false;
     }
-    const claim = { ring: group.name, key: name, claimant, keepMs: TICK_MEMORY_FACTOR * ttlMs };
+    const claim = { ring: group.name, key: name, claimant, keepMs };
     const isMine = await this.#retry(call, async (options) => {
       const { mayOwn } = call;
       call.mayOwn = true;

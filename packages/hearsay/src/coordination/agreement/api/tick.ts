@@ -10,6 +10,8 @@ export interface Tick {
   readonly name: string;
   readonly ttlMs: number;
   readonly askedAt: Instant;
+  /** How long a database keeps the tick's row, if that does not follow from `ttlMs`. */
+  readonly keepMs?: number | undefined;
 }
 
 /** The key of a tick in the ring's replicated state. */

@@ -28,11 +28,14 @@ export interface OnceOptions extends AbortOptions {
   /**
    * The maximum wait for a decision, in milliseconds. It is also the maximum time between the calls
    * of two members for one tick, including the difference between their clocks. Members remember
-   * the key for three times as long.
+   * the key for three times as long. Without this option, a database keeps the key for three days.
    * @default 300000
    */
   readonly ttlMs?: number;
 }
+
+/** The same as with the longest `ttlMs`. Unlike a ring's memory, a table has no limit. */
+export const DEFAULT_ROW_KEEP_MS: number = 3 * DAY_MS;
 
 export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOptionTable<
   Resolved<OnceOptions, "ttlMs">
