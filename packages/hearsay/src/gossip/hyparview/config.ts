@@ -4,6 +4,7 @@
  */
 import type { OptionTable } from "../../core/kernel/index.ts";
 import {
+  optionError,
   checkInteger,
   DAY_MS,
   HOUR_MS,
@@ -14,9 +15,9 @@ import {
 
 export interface HyParViewConfig {
   /**
-   * The size of the active view, which is the number of links that a node keeps. Keep at least the
-   * default, because an overlay with smaller views can split. Above 10,000 nodes, use log10(n) + 1
-   * for n nodes.
+   * The size of the active view, which is the number of links that a node keeps. Nodes refuse less
+   * than 5, because such an overlay can split; only the class `HyParView` accepts it. Above 10,000
+   * nodes, use log10(n) + 1 for n nodes.
    * @default 5
    */
   readonly activeSize: number;
@@ -92,6 +93,21 @@ export const HYPARVIEW_DEFAULTS: HyParViewConfig = HYPARVIEW_OPTIONS.defaults;
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveHyParViewConfig(partial?: Partial<HyParViewConfig>): HyParViewConfig {
   return HYPARVIEW_OPTIONS.resolve(partial);
+}
+
+/**
+ * With views of size k, k + 1 nodes can fill their views with each other. That happens most often
+ * among 2k + 2 nodes: in one of 550 random overlays for k = 3, one of 500,000 for 4, and one of six
+ * billion for 5.
+ */
+const MIN_NODE_ACTIVE_SIZE = 5;
+
+/** Like `resolveHyParViewConfig`, but refuses views that can split. @throws HearsayError `ERR_OPTION` */
+export function resolveNodeHyParView(partial: Partial<HyParViewConfig>): HyParViewConfig {
+  const config = resolveHyParViewConfig(partial);
+  if (config.activeSize >= MIN_NODE_ACTIVE_SIZE) return config;
+  const expected = `at least ${MIN_NODE_ACTIVE_SIZE}, because an overlay with fewer links can split`;
+  throw optionError("hyparview.activeSize", expected, config.activeSize);
 }
 
 /** The name of the tenant, which is also the name of the overlay in signals. */

@@ -7,6 +7,7 @@ export {
   HYPARVIEW,
   HYPARVIEW_DEFAULTS,
   resolveHyParViewConfig,
+  resolveNodeHyParView,
 } from "./config.ts";
 export type { HyParViewConfig } from "./config.ts";
 export { HyParView } from "./hyparview.ts";

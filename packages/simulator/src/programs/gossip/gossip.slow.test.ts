@@ -124,7 +124,7 @@ test(
 );
 
 test.each([
-  [{ hyparview: { activeSize: 3, passiveSize: 3 } }, 6],
+  [{ hyparview: { activeSize: 5, passiveSize: 3 } }, 5 + 3],
   // Rumors also keep the senders of the last 64 datagrams.
   [{ protocol: "push", sampling: { viewSize: 6 } }, 6 + 64],
 ] as const)("nodes that come and go do not accumulate: %j", (options, limit) =>

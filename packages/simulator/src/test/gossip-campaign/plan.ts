@@ -187,6 +187,6 @@ function tinyLimits(pick: Draw, protocol: string | undefined): GossipPlan["optio
 
 function smallViews(pick: Draw, protocol: string): GossipPlan["options"] {
   return protocol === "plumtree"
-    ? { hyparview: { activeSize: 3, passiveSize: pick([3, 6]) } }
+    ? { hyparview: { activeSize: 5, passiveSize: pick([3, 6]) } }
     : { sampling: { viewSize: pick([4, 8]), exchangeSize: 3, healing: 2, swapping: 0 } };
 }

@@ -18,7 +18,7 @@ import {
   ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { OptionRow, OptionTable } from "../../../core/kernel/index.ts";
-import { HYPARVIEW, resolveHyParViewConfig } from "../../../gossip/hyparview/index.ts";
+import { HYPARVIEW, resolveNodeHyParView } from "../../../gossip/hyparview/index.ts";
 import { RANDOM_LINKS, resolveRandomLinksConfig } from "../../../gossip/random-links/index.ts";
 import type { HyParViewConfig } from "../../../gossip/hyparview/index.ts";
 import type { RandomLinksConfig } from "../../../gossip/random-links/index.ts";
@@ -114,7 +114,7 @@ export function deliveryConfigs(options: TopicsOptions, packetBytes: number): De
   return {
     pubSub: { announceEveryMs, graftAfterMs, maxCount, maxBytes: repair.maxBytes },
     overlay,
-    hyparview: isHyParView ? resolveHyParViewConfig({ ...SWAPPING, ...options.hyparview }) : {},
+    hyparview: isHyParView ? resolveNodeHyParView({ ...SWAPPING, ...options.hyparview }) : {},
     randomLinks: isHyParView ? {} : resolveRandomLinksConfig(options.randomLinks ?? {}),
     rumor: resolveRumorConfig({ packetBytes, ...options.rumor }),
     mail: resolveMailConfig({ packetBytes, ...options.mail }),

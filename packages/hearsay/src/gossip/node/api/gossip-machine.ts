@@ -46,7 +46,7 @@ import type { RumorConfig } from "../../rumor-mongering/index.ts";
 import {
   GOSSIP_HYPARVIEW,
   HyParView,
-  resolveHyParViewConfig,
+  resolveNodeHyParView,
   ZoneBias,
 } from "../../hyparview/index.ts";
 import { GOSSIP_SAMPLING, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
@@ -163,7 +163,7 @@ export function gossipConfigs(
     composition,
     datagramBytes: packetBytes,
     zone: options.zone,
-    hyparview: resolveHyParViewConfig({ ...GOSSIP_HYPARVIEW, ...options.hyparview }),
+    hyparview: resolveNodeHyParView({ ...GOSSIP_HYPARVIEW, ...options.hyparview }),
     plumtree: resolvePlumtreeConfig({ ...GOSSIP_PLUMTREE, ...options.plumtree }),
     sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
     rumor: resolveRumorConfig({
