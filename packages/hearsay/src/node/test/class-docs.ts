@@ -66,6 +66,8 @@ function parametersOf(declaration: string): string {
     }
     if (depth === 0) break;
   }
+  // A rest parameter on its own line has no comma after it.
+  if (depth > 0) parameters.push(declaration.slice(from).trim());
   return parameters
     .filter((parameter) => parameter !== "" && !parameter.startsWith("this:"))
     .map(nameOf)
