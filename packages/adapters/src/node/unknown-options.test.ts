@@ -36,6 +36,9 @@ test.each(ENTRIES)("the calls of %s refuse unknown options", async (file) => {
       for (const call of wrongCalls(name, create, node)) {
         await expect((async () => call())(), `${name}: ${call}`).rejects.toMatchObject(REFUSAL);
       }
+      if (!/Store$|Driver$/u.test(name)) continue;
+      const adapter = create(node) as { ready?: Create };
+      if (adapter.ready) await expect(adapter.ready(UNKNOWN), name).rejects.toMatchObject(REFUSAL);
     }
   });
 });
