@@ -40,7 +40,7 @@ test("an interruption rejects all present waits, and no later wait", async () =>
 });
 
 test.for([
-  ["Call close()", undefined],
+  ["call close()", undefined],
   ["Check that the other members are reachable", 2002],
   ["raise closeTimeoutMs", 2000],
 ] as const)(
@@ -49,11 +49,11 @@ test.for([
     const { clock, deadline, run } = setUp();
     await clock.advance(5000);
     if (ms !== undefined) deadline.set(ms);
-    void run.wait(NEVER_SETTLES, deadline.limit("sockets", 1000), "the disk");
+    void run.wait(NEVER_SETTLES, deadline.limit("sockets", 1000), "an answer");
     await clock.advance(1000);
     expect(run.trouble).toMatchObject({
       code: "ERR_TIMEOUT",
-      received: ["the disk"],
+      received: ["an answer"],
       message: expect.stringContaining(advice),
     });
   },
@@ -75,4 +75,16 @@ test("a wait reads the input that has arrived before it gives up", async () => {
   const wait = deadline.wait(input, deadline.limit("work", 10));
   await clock.advance(10);
   expect(await wait).toBe(true);
+});
+
+test.for([
+  ["program", /for x\. Finish long work sooner.*without await$/u],
+  ["members", /for x\. Check that the other members are reachable(?!.*(?:long work|await))/u],
+  ["machine", /for x\. Check the disk/u],
+] as const)("the advice after a timeout fits what was awaited: %s", async ([awaited, advice]) => {
+  const { clock, deadline, run } = setUp();
+  deadline.set(2000);
+  await clock.advance(2000);
+  run.timedOut(["x"], awaited);
+  expect(run.trouble?.message).toMatch(advice);
 });

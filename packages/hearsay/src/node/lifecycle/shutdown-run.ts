@@ -16,12 +16,15 @@ const MAX_NAMED = 20;
 
 export type ShutdownMethod = "close" | "leave" | "stop";
 
+/** What a wait depends on: the program's own work, other members, or this machine. */
+export type Awaited = "program" | "members" | "machine";
+
 export class ShutdownRun {
   /** Resolves with `true` if another member has received this node's leave message. */
   readonly outcome: Promise<boolean>;
   readonly method: ShutdownMethod;
   readonly #deadline: Deadline;
-  readonly #timedOut = new Set<string>();
+  readonly #timedOut = new Map<string, Awaited>();
   #settle!: (steps: Promise<boolean>) => void;
 
   constructor(method: ShutdownMethod, deadline: Deadline) {
@@ -48,30 +51,51 @@ export class ShutdownRun {
   }
 
   /** Waits for the promise, and records its name if it times out. */
-  async wait(promise: Promise<unknown>, limit: Limit, name: string): Promise<void> {
-    if (!(await this.#deadline.wait(promise, limit))) this.timedOut([name]);
+  async wait(
+    promise: Promise<unknown>,
+    limit: Limit,
+    name: string,
+    awaited: Awaited = "members",
+  ): Promise<void> {
+    if (!(await this.#deadline.wait(promise, limit))) this.timedOut([name], awaited);
   }
 
   /** Records what timed out. */
-  timedOut(names: readonly string[]): void {
-    for (const name of names) this.#timedOut.add(name);
+  timedOut(names: readonly string[], awaited: Awaited = "members"): void {
+    for (const name of names) this.#timedOut.set(name, awaited);
   }
 
   /** An error that names everything that timed out, or `undefined` if nothing did. */
   get trouble(): HearsayError | undefined {
-    const all = [...this.#timedOut];
+    const all = [...this.#timedOut.keys()];
     if (all.length === 0) return undefined;
     const more = all.length > MAX_NAMED ? `, and ${all.length - MAX_NAMED} more` : "";
     const what = `${all.slice(0, MAX_NAMED).join(", ")}${more}`;
     const { timeoutMs, hasLimited } = this.#deadline;
     const limit = hasLimited ? ` (closeTimeoutMs is ${timeoutMs})` : "";
-    const remedy = hasLimited
-      ? "Finish long work sooner, or raise closeTimeoutMs"
-      : timeoutMs === undefined
-        ? "Call close(), which waits longer"
-        : "Check that the other members are reachable";
-    const advice = `${remedy}; inside a handler, job or hook, call ${this.method}() without await`;
+    const advice = [...new Set(this.#timedOut.values())]
+      .map((awaited) => this.#advice(awaited))
+      .join(". ");
     const message = `${this.method}() timed out${limit} while waiting for ${what}. ${advice}`;
     return new HearsayError("ERR_TIMEOUT", message, { received: all });
+  }
+
+  #advice(awaited: Awaited): string {
+    const { timeoutMs, hasLimited } = this.#deadline;
+    const longer =
+      timeoutMs === undefined
+        ? "call close(), which waits longer"
+        : hasLimited
+          ? "raise closeTimeoutMs"
+          : undefined;
+    const or = longer === undefined ? "" : `, or ${longer}`;
+    switch (awaited) {
+      case "program":
+        return `Finish long work sooner${or}; inside a handler, job or hook, call ${this.method}() without await`;
+      case "members":
+        return `Check that the other members are reachable, and the database if there is one${longer === undefined ? "" : `; if they are only slow, ${longer}`}`;
+      case "machine":
+        return `Check the disk and the load of this machine${or}`;
+    }
   }
 }

@@ -314,7 +314,7 @@ export class ShutdownSteps {
 
   saveSnapshots(limit: Limit): Promise<void> | undefined {
     const saved = this.#node.subsystems.maps?.save();
-    return saved && this.#run.wait(saved, limit, "the snapshots of maps");
+    return saved && this.#run.wait(saved, limit, "the snapshots of maps", "machine");
   }
 
   get #hasFormedPeer(): boolean {
@@ -355,7 +355,10 @@ export class ShutdownSteps {
     do {
       const handlers = fresh();
       for (const work of handlers) seen.add(work);
-      this.#run.timedOut((await this.#run.work(handlers, limit)).map(({ name }) => name));
+      this.#run.timedOut(
+        (await this.#run.work(handlers, limit)).map(({ name }) => name),
+        "program",
+      );
       const left = this.#handlers().filter((work) => seen.has(work));
       // After `leave` the handlers may still respond, and their callers still wait.
       if (!this.#context.isClosing() && left.length > 0) return;
@@ -365,12 +368,18 @@ export class ShutdownSteps {
         this.#deadline.limit("lastMessages", RESPONSE_MS),
       );
     } while (fresh().length > 0 && this.#deadline.leftMs(limit) > 0);
-    this.#run.timedOut(fresh().map(({ name }) => name));
+    this.#run.timedOut(
+      fresh().map(({ name }) => name),
+      "program",
+    );
   }
 
   async #endWork(all: readonly Work[], limit: Limit): Promise<void> {
     const stuck = await this.#run.work(all, limit);
-    this.#run.timedOut(stuck.map(({ name }) => name));
+    this.#run.timedOut(
+      stuck.map(({ name }) => name),
+      "program",
+    );
     for (const work of stuck) work.giveUp();
   }
 

@@ -160,7 +160,12 @@ export class Shutdown {
       const released = this.#node.release();
       this.#deadline.interrupt(stopped());
       if (this.#isKilled) return await released;
-      await run.wait(released, this.#deadline.limit("sockets"), "the closing of the sockets");
+      await run.wait(
+        released,
+        this.#deadline.limit("sockets"),
+        "the closing of the sockets",
+        "machine",
+      );
       this.#report(run);
     } catch (error) {
       if (!this.#isKilled) throw error;
