@@ -4,6 +4,7 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
+import { secretSetting } from "hearsay/internal";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 
 export interface SecretSettings {
@@ -23,7 +24,7 @@ export interface SecretSource {
  */
 export function readSecret({ secret, secretFile }: SecretSettings): SecretSource {
   if (secret !== undefined || secretFile === undefined) {
-    return { secret: secret === "false" ? false : secret, warnings: [] };
+    return { secret: secretSetting(secret), warnings: [] };
   }
   const content = readSmallFile("--secret-file", secretFile);
   if (content === undefined) throw new UsageError(`--secret-file: ${secretFile} does not exist`);

@@ -185,4 +185,5 @@ export { adapterTime as realTime } from "../runtime/platform/adapter-time.ts";
 export { nodeAead, CountingNonces } from "../runtime/platform/aead.ts";
 export { NodeClock } from "../runtime/platform/clock.ts";
 export { inLoadContext } from "../runtime/platform/load-context.ts";
+export { secretSetting } from "../runtime/platform/secret-variables.ts";
 export { udpTcp } from "../runtime/platform/udp-tcp.ts";

@@ -79,3 +79,15 @@ test("a variable that may not be read counts as unset", () => {
   vi.unstubAllGlobals();
   expect(node.describe()).toContain(", encrypts,");
 });
+
+test("HEARSAY_SECRET=false means secret: false, and overrides the file", async () => {
+  vi.stubEnv("HEARSAY_SECRET", "false");
+  vi.stubEnv("HEARSAY_SECRET_FILE", "missing.secret");
+  const { preset, membership } = LOOPBACK;
+  const options = { bind: "127.0.0.1:0", preset, membership };
+  const first = created({ ...options, name: "a", secret: false });
+  await first.start();
+  await created({ ...options, name: "b", seeds: [first.address] }).start();
+  await expect.poll(() => first.members().length).toBe(2);
+  await createGossip({ name: "g", bind: "127.0.0.1:0" }).stop();
+});

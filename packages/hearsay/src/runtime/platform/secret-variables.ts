@@ -27,12 +27,18 @@ export function withSecret<Options extends WireOptions>(options: Options, env: V
   return secret === undefined ? options : { ...options, secret };
 }
 
+/** In `HEARSAY_SECRET` and in the agent's `--secret`, the text `false` means `secret: false`. */
+export function secretSetting(text: string | undefined): string | false | undefined {
+  return text === "false" ? false : text;
+}
+
 /**
  * Refuses an empty `HEARSAY_SECRET`, because the deployment has probably failed to set the secret.
  */
-function secretOf(env: Variables): string | undefined {
+function secretOf(env: Variables): string | false | undefined {
   const path = env["HEARSAY_SECRET_FILE"];
   const given = env["HEARSAY_SECRET"];
+  if (secretSetting(given) === false) return false;
   if (given !== undefined) secretsIn(given, "HEARSAY_SECRET");
   if (given !== undefined || !path) return given;
   const secret = secretText(path, readSecret(path));
