@@ -4,7 +4,14 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { VirtualCluster, VirtualDeployment, scenario } from "../../packages/simulator/src/index.ts";
+import { fileDiscovery } from "../../packages/hearsay/src/entry/discovery.ts";
+import { diagnose, jsonEncoding } from "../../packages/hearsay/src/entry/index.ts";
+import {
+  VirtualCluster,
+  VirtualDatabase,
+  VirtualDeployment,
+  scenario,
+} from "../../packages/simulator/src/index.ts";
 import type { HearsayNode } from "../../packages/hearsay/src/node/node.ts";
 
 const API = new URL("../../api/hearsay/", import.meta.url);
@@ -251,4 +258,50 @@ test("a call that takes a signal accepts a request, or the argument of a lock", 
     const request = new Request("http://app.test", { signal: AbortSignal.abort("gone") });
     await expect(topic.publish(1, request)).rejects.toBe("gone");
   }, undefined);
+});
+
+/** Passes one more argument than the function declares. */
+const withExtra = (target: object, method: string, ...given: unknown[]): unknown =>
+  Reflect.apply(Reflect.get(target, method), target, given);
+
+const WITHOUT_OPTIONS: Calls = {
+  "map.watch": (node, extra) => withExtra(node.map("x"), "watch", noop, extra),
+  "set.watch": (node, extra) => withExtra(node.set("x"), "watch", noop, extra),
+  "counter.watch": (node, extra) => withExtra(node.counter("x"), "watch", noop, extra),
+  "presence.watch": (node, extra) => withExtra(node.presence("x"), "watch", noop, extra),
+  "ring.watch": (node, extra) => withExtra(node.ring("x"), "watch", noop, extra),
+  "ring.close": (node, extra) => withExtra(node.ring("x"), "close", extra),
+  "topic.close": (node, extra) => withExtra(node.topic("x"), "close", extra),
+  "channel.close": (node, extra) => withExtra(node.channel("x"), "close", extra),
+  "node.handle": (node, extra) => withExtra(node, "handle", "x", noop, extra),
+  "node.onClose": (node, extra) => withExtra(node, "onClose", "x", noop, extra),
+  "gossip.close": (_, extra, cluster) => withExtra(gossipIn(cluster), "close", extra),
+  "gossip.stop": (_, extra, cluster) => withExtra(gossipIn(cluster), "stop", extra),
+  fileDiscovery: (_, extra) => Reflect.apply(fileDiscovery, undefined, ["seeds", extra]),
+  jsonEncoding: (_, extra) => Reflect.apply(jsonEncoding, undefined, [extra]),
+  VirtualDatabase: (_, extra, cluster) => Reflect.construct(VirtualDatabase, [cluster, extra]),
+};
+
+test.each(Object.entries(WITHOUT_OPTIONS))(
+  "%s refuses options, but not the argument of a listener",
+  async (_, call) => {
+    const { signal } = new AbortController();
+    for (const extra of [{ signal }, signal]) {
+      await expect(attempt(call, extra)).rejects.toMatchObject({ code: "ERR_OPTION" });
+    }
+    for (const extra of ["SIGTERM", new Error("x"), new Event("abort"), { type: "left" }]) {
+      await attempt(call, extra);
+    }
+  },
+);
+
+test("observations and latencies have no unknown fields", () => {
+  expect(() => diagnose({ reports: [], silent: [], ...UNKNOWN })).toThrow(/nonsense/u);
+  const { links } = new VirtualCluster();
+  expect(() => links.setLatency({ type: "exponential", meanMs: 1, ...UNKNOWN })).toThrow(
+    /nonsense/u,
+  );
+  expect(() => links.setLatency({ type: "lognormal", medianMs: 1, ...UNKNOWN })).toThrow(
+    /nonsense/u,
+  );
 });

@@ -20,6 +20,7 @@ import {
   HearsayError,
   later,
   optionError,
+  refuseOptions,
 } from "../core/kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../core/kernel/index.ts";
 import {
@@ -286,6 +287,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   onClose(name: string, end: () => unknown): Unsubscribe {
+    refuseOptions(arguments[2]);
     const { calls, shutdown } = this.#life;
     if (typeof end !== "function") throw optionError("end", "a function", end);
     return shutdown.hooks.add(name, () => calls.detached(end));
@@ -777,6 +779,7 @@ export class HearsayNode<Metadata = unknown> {
     fn: HandlerArgument<Value, Written<Answer, AnswerInput>>,
   ): Unsubscribe {
     this.#onCall?.("handle");
+    refuseOptions(arguments[2]);
     return this.#life.subsystems.need("requests").handle(...this.#defined.nameAndHandler(name, fn));
   }
 

@@ -52,8 +52,11 @@ test.each([
 });
 
 test("no draw gives an infinite latency", () => {
-  for (const type of ["exponential", "lognormal"] as const) {
-    const latency = { type, meanMs: 10, medianMs: 10, sigma: 3 } as Latency;
+  const latencies: Latency[] = [
+    { type: "exponential", meanMs: 10 },
+    { type: "lognormal", medianMs: 10, sigma: 3 },
+  ];
+  for (const latency of latencies) {
     expect(Number.isFinite(distributionOf(latency).at(0))).toBe(true);
     expect(Number.isFinite(distributionOf(latency).at(1 - 2 ** -32))).toBe(true);
   }

@@ -12,7 +12,7 @@
  * same bits.
  * @module
  */
-import { exp, ln, optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import { exp, ln, optionError, checkOptions } from "../../../hearsay/src/core/kernel/index.ts";
 
 /** The one-way delay between two hosts in milliseconds: a constant, a range, or a distribution. */
 export type Latency =
@@ -56,12 +56,14 @@ export function distributionOf(latency: Latency): Distribution {
   if (Array.isArray(latency)) return uniform(latency[0] as number, latency[1] as number, latency);
   const { type } = latency as Exclude<Latency, number | readonly number[]>;
   if (type === "exponential") {
+    checkOptions(latency, { type, meanMs: true, leastMs: true });
     const { meanMs, leastMs = 0 } = latency as Extract<Latency, { type: "exponential" }>;
     check(leastMs >= 0 && meanMs >= leastMs && meanMs < Infinity, latency);
     return new Exponential(leastMs, meanMs - leastMs);
   }
   const { medianMs, sigma = DEFAULT_SIGMA } = latency as Extract<Latency, { type: "lognormal" }>;
   check(type === "lognormal" && medianMs >= 0 && medianMs < Infinity, latency);
+  checkOptions(latency, { type, medianMs: true, sigma: true });
   check(sigma >= 0 && sigma <= MAX_SIGMA, latency);
   return new LogNormal(medianMs, sigma);
 }

@@ -13,6 +13,7 @@ import {
   HearsayError,
   optionError,
   withChangedKeys,
+  refuseOptions,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   AbortOptions,
@@ -108,6 +109,7 @@ export class VirtualDatabase implements Database {
   #versions = 0;
 
   constructor(cluster: VirtualCluster) {
+    refuseOptions(arguments[1]);
     this.#cluster = cluster;
     cluster.adopt(this, (machine) => this.client(machine));
   }

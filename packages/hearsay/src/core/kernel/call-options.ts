@@ -28,6 +28,17 @@ export function checkOptions<T>(options: T, known?: object): T {
   return options;
 }
 
+/**
+ * Refuses an options object or a signal after the last parameter of a call that takes no options.
+ * Other values pass, such as a string, an error or an event, because the call may be a listener.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function refuseOptions(extra: unknown): void {
+  if (typeof extra !== "object" || extra === null || "type" in extra) return;
+  if ("aborted" in extra) throw optionError("options", "none for this call", extra);
+  if (!isContext(extra)) checkNames(extra, {}, "options");
+}
+
 /** The options of a call that takes only `AbortOptions`. */
 export const ONLY_SIGNAL: object = { signal: true };
 

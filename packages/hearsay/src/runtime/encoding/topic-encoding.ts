@@ -2,6 +2,7 @@
  * Topic encodings. An encoding is a pair of functions that convert a value to bytes and back.
  * @module
  */
+import { refuseOptions } from "../../core/kernel/index.ts";
 import { lostInJson } from "./lost-in-json.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
 import { copyOf } from "./payload.ts";
@@ -55,6 +56,7 @@ export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T 
 
 /** The default encoding, JSON. Decoded values are not validated. */
 export function jsonEncoding<T>(): TopicEncoding<T> {
+  refuseOptions(arguments[0]);
   const encoding: TopicEncoding<T> = {
     encode: (value) => encodeUtf8(jsonText(value)),
     decode: (bytes) => JSON.parse(decodeUtf8(bytes)) as T,

@@ -9,7 +9,13 @@
 import { MAX_CHANNEL_VALUE_BYTES } from "../protocol/index.ts";
 import type { ChannelDownEvent, ChannelEnd, Channels } from "../protocol/index.ts";
 import type { ChannelsEvent, ChannelValue } from "../protocol/index.ts";
-import { HearsayError, later, optionError, SECOND_MS } from "../../../core/kernel/index.ts";
+import {
+  HearsayError,
+  later,
+  optionError,
+  SECOND_MS,
+  refuseOptions,
+} from "../../../core/kernel/index.ts";
 import { waitFor, within } from "../../../core/kernel/index.ts";
 import type { AbortOptions, ErrorCode, Waiter } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
@@ -169,7 +175,10 @@ export class ReliableChannel<T = unknown> {
    * and you can call `close` more than once.
    */
   close(): Promise<void> {
-    return this.#ports.calls.run(() => (this.#closing ??= this.#close()));
+    return this.#ports.calls.run(() => {
+      refuseOptions(arguments[0]);
+      return (this.#closing ??= this.#close());
+    });
   }
 
   /** @internal */

@@ -10,7 +10,7 @@
  * direction only if that end knows it.
  * @module
  */
-import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
+import { HOUR_MS, option, optionTable, checkOptions } from "../../../core/kernel/index.ts";
 import { isGossipSeed, OTHER_KIND_REMEDY } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { capacityFindings } from "./capacities.ts";
@@ -52,7 +52,8 @@ export function diagnose(
   options: DiagnoseOptions = {},
 ): readonly Finding[] {
   const { noteAfterMs } = DIAGNOSE_OPTIONS.resolve(options);
-  const { silent } = observations;
+  // `findings` is in the JSON of `hearsay doctor`, which can be diagnosed again.
+  const { silent } = checkOptions(observations, { reports: true, silent: true, findings: true });
   // Path tests from or to a node that was paused most of the time say nothing about the network.
   const stalled = new Set(observations.reports.filter(isStalled).map(({ name }) => name));
   const reports = observations.reports.map((report) => {

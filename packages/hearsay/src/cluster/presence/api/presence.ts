@@ -5,7 +5,7 @@
  * @see docs/guides/members.md#presence
  * @module
  */
-import { HearsayError, optionError } from "../../../core/kernel/index.ts";
+import { HearsayError, optionError, refuseOptions } from "../../../core/kernel/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { READY_NAMES } from "../../../runtime/options/ready-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
@@ -136,6 +136,7 @@ export class Presence<Meta = unknown> {
    * @throws HearsayError `ERR_OPTION`
    */
   watch(watcher: (diff: PresenceDiff<Meta>) => void): Unsubscribe {
+    refuseOptions(arguments[1]);
     if (typeof watcher !== "function") throw optionError("watcher", "a function", watcher);
     return this.#node.watch(this.room, (changes) => watcher(diffOf(changes)));
   }

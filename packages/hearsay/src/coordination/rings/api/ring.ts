@@ -16,6 +16,7 @@ import {
   HearsayError,
   Latch,
   optionError,
+  refuseOptions,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import {
@@ -217,6 +218,7 @@ export class Ring {
 
   /** Calls `handler` whenever keys move, until you call the returned function. */
   watch(handler: (change: RingChange) => void): Unsubscribe {
+    refuseOptions(arguments[1]);
     return this.#emitter.on("moved", handler);
   }
 
@@ -237,6 +239,7 @@ export class Ring {
    * `node.ring`.
    */
   close(): void {
+    refuseOptions(arguments[0]);
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));

@@ -8,7 +8,13 @@
  *
  * @module
  */
-import { checkOptions, abortable, HearsayError, optionError } from "../../../core/kernel/index.ts";
+import {
+  checkOptions,
+  abortable,
+  HearsayError,
+  optionError,
+  refuseOptions,
+} from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../protocol/index.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
@@ -190,6 +196,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** Calls `handler` for every future change, until you call the returned function. */
   watch(handler: (change: C) => void): Unsubscribe {
+    refuseOptions(arguments[1]);
     const offs = this.#types.map((type) => this.#emitter.on(type, handler));
     this.#watchers++;
     let watches = true;

@@ -14,6 +14,7 @@ import {
   nameWithoutProcessId,
   optionError,
   within,
+  refuseOptions,
 } from "../../../core/kernel/index.ts";
 import type {
   AbortOptions,
@@ -348,12 +349,18 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
    */
   close(): Promise<void> {
-    return this.#calls.run(() => (this.#closing ??= this.#calls.detached(() => this.#close())));
+    return this.#calls.run(() => {
+      refuseOptions(arguments[0]);
+      return (this.#closing ??= this.#calls.detached(() => this.#close()));
+    });
   }
 
   /** Closes the sockets immediately. Messages and writes that no peer has received are lost. */
   stop(): Promise<void> {
-    return this.#calls.run(() => this.#stop());
+    return this.#calls.run(() => {
+      refuseOptions(arguments[0]);
+      return this.#stop();
+    });
   }
 
   /** The same as `close`, for `await using`. */

@@ -17,6 +17,7 @@ import {
   NEVER,
   option,
   optionTable,
+  refuseOptions,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions, Instant, OptionTable } from "../../../core/kernel/index.ts";
 import { unpackPayloads } from "../../broadcast/packed-payloads.ts";
@@ -254,6 +255,7 @@ export class Topic<T = unknown, Input = any> {
    */
   close(): Promise<void> {
     return this.#owner.calls.run(() => {
+      refuseOptions(arguments[0]);
       if (this.#ended === undefined) {
         this.end(`topic ${this.name} was closed: open it again first`);
         this.#closed = this.#owner.closeTopic(this.name);

@@ -4,7 +4,7 @@
  */
 import disk from "node:fs/promises";
 import { resolve } from "node:path";
-import { optionError } from "../../../core/kernel/index.ts";
+import { optionError, refuseOptions } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
 import { fileText } from "../file-text.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
@@ -23,6 +23,7 @@ const MAX_LIST_FILE_BYTES: number = 1 << 20;
  * @throws HearsayError `ERR_OPTION`
  */
 export function fileDiscovery(path: string): Discovery {
+  refuseOptions(arguments[1]);
   if (typeof path !== "string" || path === "") throw optionError("path", "a path", path);
   const whole = resolve(path);
   // Concurrent lookups share one read, because a read from a stalled network file system cannot be
