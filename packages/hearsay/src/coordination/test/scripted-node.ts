@@ -44,7 +44,7 @@ export class ScriptedRingNode {
   readonly commands: Sent[] = [];
   readonly troubles: HearsayError[] = [];
   readonly readiness: Fields = { by: "joined", contacted: async () => {} };
-  readonly cluster: Fields = { instances: {}, hintOf() {} };
+  readonly cluster: Fields = { instances: {}, live: new Map(), participants: [], hintOf() {} };
   readonly tags: Map<string, string> = new Map();
   readonly groups: Groups;
   readonly rings: Rings;

@@ -306,3 +306,58 @@ test("a job that waits for a failing discovery provider names it", async () => {
     expect.stringContaining("discovery provider"),
   ]);
 });
+
+test("a minority with most seeds starts no second ring when it restarts one by one", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  await cluster.form([..."abcde"], { seeds: NAMES }, work.program);
+  await cluster.sleep("20s");
+  cluster.partition(["a", "b"], ["c", "d", "e"]);
+  await cluster.sleep("20s");
+  for (const name of "aba") {
+    await cluster.restart(name);
+    await cluster.sleep("30s");
+  }
+  await work.tickFor(3);
+  expect([work.runners.size, work.overlaps, work.ticks]).toEqual([1, 0, [1, 1, 1]]);
+  // The operator can still declare the other side lost.
+  for (const name of "cde") await work.kill(name);
+  for (const name of "cde")
+    await cluster.run(() =>
+      cluster
+        .node("a")
+        .forceLeave(name)
+        .catch(() => {}),
+    );
+  await cluster.sleep("30s");
+  expect([...work.runners]).toEqual([expect.toBeOneOf(["a", "b"])]);
+});
+
+test("the first report of a halt in a minority names all missing voters", async () => {
+  const work = new Work();
+  const { cluster } = work;
+  await cluster.form([..."abcde"], {}, work.program);
+  await cluster.sleep("20s");
+  cluster.partition(["a", "b"], ["c", "d", "e"]);
+  await cluster.sleep("20s");
+  const halts = work.troubles.filter(({ code }) => code === "ERR_HALTED");
+  expect(halts.length).toBeGreaterThan(1);
+  for (const { message } of halts) expect(message).toContain("sees 2 of 5 voters");
+});
+
+test.each([
+  { killed: ["b", "c"], skipped: [["last"]] },
+  { killed: [], skipped: [] },
+])("a tick that waits at close() is reported if $killed have crashed", async (row) => {
+  const work = new Work();
+  const { cluster } = work;
+  await cluster.form(NAMES, {}, work.program);
+  await work.tickFor(10);
+  for (const name of row.killed) await work.kill(name);
+  await cluster.sleep("3s");
+  const node = cluster.node("a");
+  const result = node.ring("cron").once("last");
+  await cluster.run(() => node.close());
+  const reports = work.troubles.filter(({ code }) => code === "ERR_TICK_SKIPPED");
+  expect([await result, reports.map(({ received }) => received)]).toEqual([false, row.skipped]);
+});

@@ -10,6 +10,7 @@ import type { AgreementEvent, ClaimEnd, Halt, RingCommand, RingState } from "../
 import {
   hasWork,
   isPlaceholder,
+  isReachable,
   listed,
   MAX_CLAIMS,
   MAX_TICKS,
@@ -17,7 +18,7 @@ import {
   minMembers,
   needsOtherVoters,
 } from "../protocol/index.ts";
-import { HearsayError, LazyMap, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { HearsayError, LazyMap, LazySet, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { hasTags, preferredMember, weightOf } from "../../../cluster/ownership/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
@@ -108,6 +109,7 @@ export class Group {
   readonly #file: VoterFile | undefined;
   readonly #claims = new LazyMap<number, Claim>();
   readonly #watchers = new Set<() => void>();
+  readonly #pendingTicks = new LazySet<() => void>();
   #beforeRetiring: () => void = noop;
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Unless the ring is strict, agreement starts only with the first claim. */
@@ -280,6 +282,12 @@ export class Group {
     return () => void this.#watchers.delete(watcher);
   }
 
+  /** Registers a waiting call of `ring.once`. Calls back if `close` leaves its tick to nobody. */
+  addPendingTick(onAbandoned: () => void): Unsubscribe {
+    this.#pendingTicks.add(onAbandoned);
+    return () => void this.#pendingTicks.delete(onAbandoned);
+  }
+
   /**
    * Calls back before this node asks to be removed from the view. Records that the callback writes
    * still reach the next leader.
@@ -353,6 +361,7 @@ export class Group {
   /** Closes the group. The state machine leaves the view once all grants are released. */
   close(): void {
     const wasOpen = this.#phase === "open";
+    if (!this.isClosed) this.#reportPendingTicks();
     if (wasOpen) this.#beforeRetiring();
     this.#phase = "closed";
     if (wasOpen) this.#command({ type: "close" });
@@ -377,6 +386,24 @@ export class Group {
         return this.#endClaim(event.id, event.why);
       default:
     }
+  }
+
+  /** Reports the waiting ticks, unless another member can still run or report them. */
+  #reportPendingTicks(): void {
+    if (this.#pendingTicks.size === 0 || this.options.claimsRows === true) return;
+    if (this.#hasOtherAsker) return;
+    for (const onAbandoned of this.#pendingTicks) onAbandoned();
+  }
+
+  get #hasOtherAsker(): boolean {
+    const { state } = this;
+    const cluster = this.#groups.host.running?.agreement.cluster;
+    if (state === undefined || cluster === undefined) return false;
+    // Members that are missing may have crashed, and the others cannot grant a tick without them.
+    if (this.isHalted && this.halt.missing.length > 0) return false;
+    const others = state.replicated?.members.filter(({ run }) => run !== state.run);
+    const names = others?.map(({ name }) => name) ?? cluster.participants;
+    return names.some((name) => isReachable(state, cluster, name));
   }
 
   get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {

@@ -478,8 +478,8 @@ function memoryLost({
   }[cause];
   const remedy =
     cause === "foundedApart"
-      ? " To prevent this, use PostgreSQL or a discovery provider that lists all instances. With seeds, give every node the same seeds, also the first node."
+      ? " To prevent this, use PostgreSQL or a discovery provider that lists all instances. With seeds, give every node the same seeds, also the first node, and let no zone hold half of them or more."
       : "";
-  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again.${remedy} See docs/advanced/quorums.md`;
+  const message = `ring ${ring} ${detail}. If the ring serves a map, the latest updates may be lost. If it serves ticks, one may run again.${remedy} See docs/advanced/quorums.md`;
   return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
 }

@@ -8,10 +8,11 @@ import { listed } from "../protocol/index.ts";
 import { ReportThrottle } from "../../../runtime/events/report-throttle.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 
-type SkipReason = "late" | "uncovered" | "unreachable" | "inDoubt";
+type SkipReason = "late" | "closed" | "uncovered" | "unreachable" | "inDoubt";
 
 const EXPLANATIONS: Readonly<Record<SkipReason, string>> = {
   late: "the ring did not answer within ttlMs",
+  closed: "it was closed while the calls waited, and no other member is known to take them over",
   uncovered: "members whose state this ring has lost may have run them",
   unreachable: "the database did not answer within ttlMs",
   inDoubt:
@@ -24,6 +25,7 @@ export class SkippedTicks {
   readonly #trouble: (error: Error) => void;
   readonly #keys: Record<SkipReason, string[]> = {
     late: [],
+    closed: [],
     uncovered: [],
     unreachable: [],
     inDoubt: [],

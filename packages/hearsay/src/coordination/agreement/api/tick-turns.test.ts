@@ -10,6 +10,7 @@ function setUp() {
   const group = {
     name: "r",
     watch: (watcher: () => void) => (watchers.add(watcher), () => watchers.delete(watcher)),
+    addPendingTick: () => () => {},
     skipped: { add: (name: string, why: string) => log.push(`${name} is ${why}`) },
   };
   const run = (name: string, decide: () => Promise<boolean>, options = {}) =>

@@ -6,7 +6,7 @@ import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Group } from "./group.ts";
-import { isTaken } from "./tick.ts";
+import { isTaken, reportIfAbandoned } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 
 /**
@@ -74,8 +74,9 @@ export class TickTurns {
         };
         const unwatch = group.watch(review);
         this.#queued.add(takeTurn);
+        const forget = reportIfAbandoned(group, tick);
         review();
-        return () => (unwatch(), void this.#queued.delete(takeTurn));
+        return () => (forget(), unwatch(), void this.#queued.delete(takeTurn));
       },
       { signal, deadline },
     );

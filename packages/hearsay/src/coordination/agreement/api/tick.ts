@@ -25,3 +25,10 @@ export function isTaken(group: Group, { name }: Tick): boolean {
   const grant = replicated?.grants.get(tickKey(name));
   return isCommitted === true && grant?.isTaken === true && grant.run !== run;
 }
+
+/** Reports a waiting tick if the ring closes and leaves it to nobody. Returns the cancellation. */
+export function reportIfAbandoned(group: Group, tick: Tick): () => void {
+  return group.addPendingTick(() => {
+    if (!isTaken(group, tick)) group.skipped.add(tick.name, "closed");
+  });
+}

@@ -14,6 +14,7 @@ test.for([
     const note = (step: unknown) => log.push(step);
     const group = {
       watch: () => () => {},
+      addPendingTick: () => () => {},
       skipped: { add: (_: string, why: string) => note(why) },
       claim() {
         note(`claim at ${clock.now()}`);

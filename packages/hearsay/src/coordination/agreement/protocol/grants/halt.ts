@@ -71,6 +71,16 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
   return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
 }
 
+/** Whether a member answers, as far as this node knows. */
+export function isReachable(
+  ring: Readonly<RingState>,
+  cluster: ClusterState,
+  name: string,
+): boolean {
+  if (!cluster.live.has(name) || cluster.isGone(name)) return false;
+  return !ring.unanswered.has(name);
+}
+
 /** Describes why a node may not act, or why it has no leader. */
 export function haltOf(
   ring: Readonly<RingState>,
@@ -85,7 +95,7 @@ export function haltOf(
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, voterId }: ViewMember): boolean => {
     if (name === self) return voterId === ring.voterId;
-    return cluster.live.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
+    return isReachable(ring, cluster, name);
   };
   const views = replicated === undefined || !isLeased(rule) ? [] : viewsOf(replicated);
   // Members that restarted without their state cannot vote while others are missing. So elections

@@ -166,7 +166,10 @@ export function reportedLosses(
   rule: string,
 ): Pick<RingStatus, "lostSeeds" | "lostMajority" | "suspects"> {
   const seeds = cluster.outvotingSeeds(rule, (name) => name === self || cluster.live.has(name));
-  const { lostMajority } = cluster;
+  const relayed = [...cluster.relayed.values()]
+    .flatMap(({ ofMajority }) => ofMajority)
+    .filter((name) => !cluster.live.has(name) && !cluster.hasEnded(name));
+  const lostMajority = [...new Set([...cluster.lostMajority, ...relayed])];
   const suspects = suspectsOf({ cluster, now });
   return {
     lostSeeds: seeds.length > 0 ? seeds : undefined,

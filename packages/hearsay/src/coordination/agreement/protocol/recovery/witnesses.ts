@@ -4,19 +4,43 @@
  * @module
  */
 import type { ClusterState } from "../cluster-state.ts";
-import type { Election, RingFacts } from "../ring-state.ts";
+import { hasQuorums } from "../quorums.ts";
+import { keepRecent } from "../recent-entries.ts";
+import { RelayedWitnesses } from "../relayed-witnesses.ts";
+import type { KnownWitnesses } from "../relayed-witnesses.ts";
+import type { CandidateFacts, Election, RingFacts } from "../ring-state.ts";
 import type { HistoryTerm, RingStatus } from "../wire.ts";
-
-type KnownWitnesses = Pick<RingStatus, "witnesses" | "processes" | "announcedIn">;
 
 /** Returns the voters from the ring's last announcement that may still act. */
 export function knownWitnesses(cluster: ClusterState, ring: string): KnownWitnesses {
   const hint = cluster.hintOf(ring);
+  const relayed = cluster.relayed.get(ring);
+  if (relayed !== undefined) return relayed.known((name) => cluster.hasEnded(name));
   const witnesses = hint?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
   const processOf = (name: string): string => hint?.processes[hint.witnesses.indexOf(name)] ?? "";
   const known = { witnesses, processes: witnesses.map(processOf) };
   if (hint === undefined || witnesses.length === 0) return known;
   return { ...known, announcedIn: { historyId: hint.historyId, term: hint.term } };
+}
+
+/**
+ * Remembers the unreachable witnesses in an answer, if this node has heard no announcement. With a
+ * list of all instances that is unnecessary, because a bootstrap waits for the listed instances.
+ */
+export function rememberWitnesses(
+  { ring, cluster, self, now }: CandidateFacts,
+  from: string,
+  answer: RingStatus,
+): void {
+  if (ring.replicated !== undefined || cluster.hintOf(ring.name) !== undefined) return;
+  if (!hasQuorums(ring.rule) || cluster.instances.isExpected || from === self) return;
+  if (answer.position.historyId === 0) cluster.relayed.get(ring.name)?.forget(from);
+  const isAway = (name: string): boolean =>
+    name !== self && !cluster.live.has(name) && !cluster.hasEnded(name);
+  if (!answer.witnesses.some(isAway)) return;
+  const relayed = cluster.relayed.get(ring.name) ?? new RelayedWitnesses();
+  keepRecent(cluster.relayed, ring.name, relayed);
+  relayed.note(answer, isAway, now);
 }
 
 /** All witnesses that the answers name. */
