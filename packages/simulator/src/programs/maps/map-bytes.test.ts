@@ -122,7 +122,10 @@ describe("limits in bytes", () => {
       await second.map("n").delete("other");
       await cluster.sleep("20s");
       await second.stop();
-      expect(troubles).toEqual([expect.stringMatching(/^ERR_SNAPSHOT .*twice maps.maxBytes/u)]);
+      // The failure has lasted, so stop() repeats its report.
+      expect([...new Set(troubles)]).toEqual([
+        expect.stringMatching(/^ERR_SNAPSHOT .*twice maps.maxBytes/u),
+      ]);
       const [third] = await start(100_000);
       expect([third.map("m").size, third.map("n").size]).toEqual([15, 15]);
     });
