@@ -42,6 +42,7 @@ test.each([
   ["members that have returned after forceLeave count in a partition", "removal", 46],
   ["a late opener keeps the updates on the disks of restarting voters", "restart", 61],
   ["a late opener that has got the map still waits for those disks", "restart", 75],
+  ["a voter that has lost the ring's tags names the missing voters", "defaultFaults", 2_301_488],
   ["no tick repeats if a deployment ends a ring that is opened on first use", "restart", 47],
 ])("%s", async (_, usage, seed) => {
   expect(usageOf(seed)).toBe(usage);

@@ -212,9 +212,17 @@ export class Group {
     if (this.isClosed || this.isDormant) return false;
     const { isStrict, rule } = this.options;
     if (isStrict) return !this.mayAct;
-    // Keys need no agreement here, so a node without the ring's tags waits for nothing.
-    if (!this.isEligible) return false;
+    // Keys need no agreement here, so a node without the ring's tags waits for nothing. But if it
+    // cannot leave the voters, it may be the only member that knows which of them are missing.
+    if (!this.isEligible) return rule !== "all" && this.#isLeaderlessVoter;
     return rule === "all" ? this.state?.role.leader === undefined : !this.mayAct;
+  }
+
+  get #isLeaderlessVoter(): boolean {
+    const { state } = this;
+    if (state === undefined || state.role.leader !== undefined || this.#groups.isLeaving)
+      return false;
+    return state.replicated?.members.some(({ run }) => run === state.run) === true;
   }
 
   /**
