@@ -30,7 +30,7 @@ class ClosingReplica {
     expect() {},
   };
 
-  constructor(listed = [1, 2]) {
+  constructor(listed = [1, 2], strangers: number[] = []) {
     const succession = {
       unreplicated: this.unreplicated,
       isNeeded: () => true,
@@ -48,6 +48,8 @@ class ClosingReplica {
         of: () => listed,
         treeOf: () => ({ successors: () => listed }),
         named() {},
+        candidates: () => [...listed, ...strangers],
+        lists: () => true,
       },
       unlisted: { sample: () => [] },
       lost: this.lost,
@@ -97,6 +99,14 @@ test.for<[HandOverAnswer["state"][], string]>([
   const replica = new ClosingReplica().begin();
   answers.forEach((state, i) => replica.answer(i + 1, state));
   expect(replica.runUntil()).toBe(expected);
+});
+
+test("other members are asked to keep a spare only when no replica accepts", () => {
+  const replica = new ClosingReplica([1], [2, 3]).begin();
+  expect(replica.runUntil(500)).toBe("ask 1");
+  expect(replica.answer(1, "refused").answer(2, "complete").runUntil()).toMatch(
+    /^ask 1, ask 2, (?:ask 3, )?done at 500$/u,
+  );
 });
 
 test("a confirmation does not cover later writes", () => {

@@ -58,6 +58,18 @@ export class ListedReplicas {
     return members.filter((peer) => this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL));
   }
 
+  /**
+   * Whether two other replicas stay if the spare of the node `self` leaves. An idle replica counts
+   * only if its name is lower, so that two spares never leave because of each other.
+   */
+  isRedundant(store: string, self: string): boolean {
+    const replicas = this.of(store);
+    if (replicas.length < 2) return false;
+    const idle = new Set(this.#directory?.membersWith("idle", store));
+    const stays = (peer: PeerId): boolean => !idle.has(peer) || this.#peers.nameOf(peer) < self;
+    return replicas.filter(stays).length >= 2;
+  }
+
   /** Whether the peer is a live member with a directory. */
   isMember(peer: PeerId): boolean {
     return this.#peers.has(peer) && this.named(this.#peers.nameOf(peer)) === peer;

@@ -52,7 +52,8 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
 
   test("from a member that joins later", () =>
     scenario(async (cluster) => {
-      const written = cluster.node("n0").map("m").set("k", 1, { copies: 1 });
+      // A spare replica takes the first copy.
+      const written = cluster.node("n0").map("m").set("k", 1, { copies: 2 });
       await cluster.sleep("4s");
       const options = { name: "late", seeds: ["n3"], maps: { ...maps, holdAll: true } };
       const late = await cluster.launch(options);

@@ -98,7 +98,7 @@ test("a map whose last replica is gone for good names it, and starts after force
     const keeper = /is on the disk of (\w)/u.exec(String(error))?.[1];
     expect(keeper).toBeDefined();
     await node.forceLeave(keeper!);
-    expect(await invoices(node).add("next", 1)).toBe(1);
+    expect(await invoices(node).add("next", 1)).toBe(6);
   });
 });
 

@@ -60,7 +60,7 @@ test("a map that is opened while it drains keeps its contents, and confirms writ
 });
 
 test.each([false, true])(
-  "a closed map serves its snapshot, and stays only if the program opens it: %s",
+  "a closed map serves its snapshot, and stays as a spare unless the program opens it: %s",
   async (isOpened) => {
     const { cluster, a, b, files, disk } = await savedMap();
     await cluster.run(async () => {
@@ -69,7 +69,7 @@ test.each([false, true])(
       expect(b.map("m").get("saved")).toBe(1);
       if (isOpened) await a.map("m").ready();
       await cluster.sleep("5s");
-      expect(b.map("m").view().holders).toEqual(isOpened ? ["a"] : []);
+      expect([a.maps().length, b.map("m").view().holders]).toEqual([Number(isOpened), ["a"]]);
       expect([files.has("m"), disk.listings]).toEqual([true, 1]);
     });
   },

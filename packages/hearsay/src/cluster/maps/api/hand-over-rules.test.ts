@@ -26,6 +26,7 @@ function setUp() {
     isAlone: true,
     others: false,
     isJoining: false,
+    otherReplicas: () => "used",
   };
   const all: { store: string }[] = [];
   const hosted = {
@@ -39,7 +40,13 @@ function setUp() {
     readiness: {} as { successorSearch?: Promise<void> },
     ...methodSpies("trouble"),
   };
-  const closing = new ClosingMaps(ports as never, hosted as never, writes as never);
+  const spares = methodSpies("has", "keep", "forget");
+  const closing = new ClosingMaps(
+    ports as never,
+    hosted as never,
+    writes as never,
+    spares as never,
+  );
   const replica = (name: string, state = {}) => {
     const map = {
       store: name,

@@ -4,7 +4,7 @@ import { VirtualCluster } from "../../../../../simulator/src/index.ts";
 import type { HearsayNode } from "../../../node/node.ts";
 import { MAX_MAPS } from "../../../gossip/maps/api/open-maps.ts";
 
-test("a held map gives way to a new one when no replica has mentioned it for a minute", async () => {
+test("a held map gives way to a new one when only spares remain besides it", async () => {
   const cluster = new VirtualCluster();
   const keeper = await cluster.launch({ name: "keeper", maps: { holdAll: true } });
   for (let i = 2; i < MAX_MAPS; i++) keeper.map(`own ${i}`);
@@ -16,8 +16,6 @@ test("a held map gives way to a new one when no replica has mentioned it for a m
     await a.map("idle").close();
     await a.map("new").set("k", 1);
   });
-  await cluster.sleep("50s");
-  expect(held().toSorted()).toEqual(["busy", "idle"]);
   await cluster.sleep("15s");
   expect(held().toSorted()).toEqual(["busy", "new"]);
   expect(keeper.map("new").get("k")).toBe(1);

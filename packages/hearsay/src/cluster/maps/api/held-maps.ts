@@ -92,10 +92,12 @@ export class HeldMaps {
 
   /** Calls `open` if this node should replicate the store and has capacity for it. */
   hold(store: string, open: () => void): void {
-    const { host, hosted, options } = this.#dependencies;
+    const { host, hosted, options, isFull } = this.#dependencies;
     if (!options.holdAll) return;
     const isIdle = host.otherReplicas(store) === "idle";
-    if ((isIdle && this.#removed.has(store)) || !this.freeCapacity()) return this.#retrySoon();
+    // A map that no program uses evicts no other map, because the two would take turns forever.
+    if (isIdle && (this.#removed.has(store) || isFull())) return this.#retrySoon();
+    if (!this.freeCapacity()) return this.#retrySoon();
     // Declare the replica idle from the start, so that a new member does not restart the idle
     // timers of the other members.
     if (isIdle) this.#setIdle(store, true);
@@ -135,12 +137,24 @@ export class HeldMaps {
     for (const { store, state } of hosted.all) {
       if (state.reference !== "holdAll") continue;
       const receivedAt = host.store(store)?.heardAt ?? 0;
-      const silentMs = receivedAt === 0 ? Infinity : host.now() - receivedAt;
+      const isUnused = receivedAt === 0 || this.#hasOnlySpares(store);
+      const silentMs = isUnused ? Infinity : host.now() - receivedAt;
       if (silentMs > longestMs) [oldest, longestMs] = [store, silentMs];
     }
     if (oldest === undefined || longestMs < OUTAGE_MS) return false;
     drop(oldest, true);
     return true;
+  }
+
+  /**
+   * Whether only spares remain besides this replica, and one of them has its contents. Such a map
+   * is unused, although its spares keep comparing it.
+   */
+  #hasOnlySpares(store: string): boolean {
+    const { host } = this.#dependencies;
+    if (this.#idle.has(store) || host.otherReplicas(store) !== "idle") return false;
+    const { isShared, partner = "" } = host.store(store)?.copies.unreplicated ?? {};
+    return isShared === true && host.replicasOf(store).includes(partner);
   }
 
   /**
@@ -209,6 +223,6 @@ export class HeldMaps {
 }
 
 /** A counter has no keys, and is empty only if no node has added to it. */
-function isEmpty(store: MapStore): boolean {
+export function isEmpty(store: MapStore): boolean {
   return (store.kind.label === "counter" ? store.index.tree.size : store.size) === 0;
 }

@@ -98,12 +98,12 @@ test("an unreachable replica still fails the check after another replica has ret
 });
 
 /** `block` pauses the replica "app" for longer than a check waits, but too briefly to be declared dead. */
-async function blockedReplica() {
+async function blockedReplica(afterMs = 2000) {
   const cluster = newCluster();
   const nodes = await cluster.form(["app", "agent"], () => ({ membership: { suspicionMult: 60 } }));
   for (const node of nodes) node.on("trouble", () => {});
   await cluster.run(() => nodes[0].map("m").set("a", 1));
-  await cluster.sleep("2s");
+  await cluster.sleep(afterMs);
   return { cluster, agent: nodes[1], block: () => cluster.pause("app", "20s") };
 }
 
@@ -119,7 +119,8 @@ test("a check that cannot pull from a blocked replica times out, and names the r
 });
 
 test("a check of a map that cannot load its first copy times out", async () => {
-  const { cluster, agent, block } = await blockedReplica();
+  // The replica is blocked before it asks for a spare.
+  const { cluster, agent, block } = await blockedReplica(500);
   block();
   const map = agent.map("m");
   await expect(cluster.run(() => map.checks.complete())).rejects.toMatchObject(

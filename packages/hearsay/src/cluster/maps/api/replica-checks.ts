@@ -257,6 +257,7 @@ class Verification {
     for (const kind of Object.values(KIND_NAMES)) {
       const other = storeNameOf(kind, shared.name);
       if (other === store || host.replicasOf(other).length === 0) continue;
+      if (host.otherReplicas(other) === "idle") continue;
       const message = `another node shares ${this.#name} as ${describeKind(kind)}, so this node has none of its keys. Open it as the same kind on all nodes`;
       throw new HearsayError("ERR_KIND", message);
     }

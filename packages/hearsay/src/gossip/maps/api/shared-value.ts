@@ -274,9 +274,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Closes this replica, which ends its iterators and watchers and frees its memory. Other replicas
-   * keep their copies. The promise resolves when another live replica has all of this replica's
-   * data, or else the node emits `trouble`. You can open the same name again later.
+   * Closes this replica, which ends its iterators and watchers. The data stays in the cluster, and
+   * you can open the same name again later. The promise resolves when another live replica has all
+   * of this replica's data, or else the node emits `trouble`.
    * @throws HearsayError `ERR_OPTION`
    */
   close(options: CloseOptions = {}): Promise<void> {

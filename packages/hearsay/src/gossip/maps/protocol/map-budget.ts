@@ -71,6 +71,12 @@ export class MapMemory {
   maps = 0;
   /** See `ByteLimits`. @internal */
   freeMaps: number | undefined = undefined;
+  #spares: MapMemory | undefined;
+
+  /** The memory of the node's spare replicas, which takes no room from its program. @internal */
+  get spares(): MapMemory {
+    return (this.#spares ??= new MapMemory());
+  }
 
   /** The bytes that count against the limit for local writes. @internal */
   get live(): number {
@@ -117,6 +123,8 @@ const MAX_KEPT_EXPIRIES = 1024;
  */
 const EXPIRIES_KEPT = DELETIONS_KEPT / 2;
 
+const PARTS = ["values", "deletions", "loaded", "keptExpiries", "maps"] as const;
+
 export class MapBudget {
   /** The bytes that the last refused row of another node needed, or 0 if there is no such row. */
   lacked = 0;
@@ -125,10 +133,13 @@ export class MapBudget {
    * itself.
    */
   cacheBytes: number | undefined = undefined;
+  /** @internal */
+  isSpare = false;
   readonly #weights: RowWeights;
   readonly #own = new MapMemory();
-  readonly #node: MapMemory;
-  readonly #accounts: readonly Account[];
+  readonly #program: Account;
+  #node: MapMemory;
+  readonly #accounts: [node: Account, own: Account];
   #keptExpiryCount = 0;
 
   constructor(kind: KindLabel, limits: ByteLimits, node: MapMemory) {
@@ -140,7 +151,28 @@ export class MapBudget {
       { option: "maps.maxBytes", limit: maxBytes, memory: node },
       { option: "maps.maxMapBytes", limit: maxMapBytes, memory: this.#own },
     ];
+    this.#program = this.#accounts[0];
     for (const { memory } of this.#accounts) memory.maps++;
+  }
+
+  /**
+   * Moves the map to or from the account of spare replicas. Spares have only rows of other nodes,
+   * which get twice the limit, so together they can use `maxBytes`.
+   * @internal
+   */
+  setSpare(isSpare: boolean): void {
+    const { option, limit, memory } = this.#program;
+    const account = isSpare
+      ? { option, limit: limit / MERGE_ROOM, memory: memory.spares }
+      : this.#program;
+    account.memory.freeMaps = memory.freeMaps;
+    for (const part of PARTS) {
+      this.#node[part] -= this.#own[part];
+      account.memory[part] += this.#own[part];
+    }
+    this.#accounts[0] = account;
+    this.#node = account.memory;
+    this.isSpare = isSpare;
   }
 
   /** The bytes that the values and tombstones use. */
@@ -226,7 +258,7 @@ export class MapBudget {
 
   /** Releases the memory budget of a closed map to the node's other maps. */
   close(): void {
-    for (const part of ["values", "deletions", "loaded", "keptExpiries", "maps"] as const) {
+    for (const part of PARTS) {
       this.#node[part] -= this.#own[part];
       this.#own[part] = 0;
     }
