@@ -225,7 +225,7 @@ export class SharedStore {
 
   /**
    * Returns all rows of a value if the value is complete and has not expired. The expiry is checked
-   * here because the map removes an expired value up to a second late.
+   * here because a blocked event loop delays the expiry in the map.
    */
   #rowsOf(key: string): [Row, ...Row[]] | undefined {
     const first = this.#rows.get(rowKeyOf(key));

@@ -7,7 +7,7 @@
 export const MAX_DRIFT_MS = 60_000;
 /** A smaller difference between two clocks is never reported. */
 export const TOLERATED_MS = 5000;
-/** A value expires within about a second of its time, as docs/protocols/maps.md states. */
+/** A value expires within about a second of its time, even on a busy node. */
 export const EXPIRY_MS = 1100;
 /** A node notices a step of its clock within this time. */
 export const NOTICE_MS = 6000;

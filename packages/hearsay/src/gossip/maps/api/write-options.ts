@@ -55,8 +55,7 @@ export interface WriteResult {
 /** Options of `map.set` and `set.add`. */
 export interface SetOptions extends WriteOptions {
   /**
-   * Milliseconds after which the value expires on all nodes. `get` and `has` can show an expired
-   * value for up to a second.
+   * Milliseconds after which the value expires on all nodes.
    * @default no expiry
    */
   readonly ttlMs?: number | undefined;

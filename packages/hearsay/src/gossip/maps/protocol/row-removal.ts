@@ -71,12 +71,18 @@ export class RowRemoval {
   advance(nowMs: number, expiryMs: number, isSynchronized: boolean): string[] {
     const map = this.#map;
     this.expiries.review(map, nowMs);
-    const expired = this.expiries.expire(map, expiryMs);
-    this.expiringMs = this.expiries.next <= expiryMs ? expiryMs : undefined;
+    const expired = this.expire(expiryMs);
     this.disposal.advance(map, expiryMs);
     if (this.keysToSweep > 0) this.#sweep(nowMs);
     else if (!this.#budget.hasTooManyDeletions) this.forget(nowMs, 0, isSynchronized);
     else this.forget(nowMs, map.middleDeletionMs(nowMs), isSynchronized);
+    return expired;
+  }
+
+  /** Runs one step of the expiry alone, and returns the keys that have lost a value. */
+  expire(expiryMs: number): string[] {
+    const expired = this.expiries.expire(this.#map, expiryMs);
+    this.expiringMs = this.expiries.next <= expiryMs ? expiryMs : undefined;
     return expired;
   }
 

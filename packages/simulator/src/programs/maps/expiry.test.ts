@@ -1,0 +1,39 @@
+/** Keys live for their `ttlMs`, on both kinds of node. */
+import { describe, expect, test } from "vitest";
+import { VirtualCluster } from "../virtual-cluster.ts";
+
+describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
+  function create(cluster: VirtualCluster, name: string) {
+    const options = { name, seeds: ["a"] };
+    const node = kind === "createNode" ? cluster.createNode(options) : cluster.createGossip(options);
+    if ("members" in node) node.on("trouble", () => {});
+    else node.on("trouble", () => {});
+    return { node, map: node.map("m"), set: node.set("s") };
+  }
+
+  async function form(cluster: VirtualCluster, ...names: string[]) {
+    const all = names.map((name) => create(cluster, name));
+    for (const { node } of all) await node.start();
+    await Promise.all(all.flatMap(({ map, set }) => [map.ready(), set.ready()]));
+    await cluster.sleep("5s");
+    return all as [(typeof all)[0], (typeof all)[0], ...typeof all];
+  }
+
+  test("an expired key is gone for get, has, keys and size", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [a, b] = await form(cluster, "a", "b");
+      const read = () =>
+        [a, b].map(({ map, set }) => [map.get("k"), map.has("k"), [...map.keys()], map.size, set.size]);
+      for (let i = 0; i < 3; i++) {
+        void a.map.set("k", i, { ttlMs: 200 });
+        void a.set.add("k", { ttlMs: 200 });
+        await cluster.sleep(198);
+        expect(read()).toEqual([a, b].map(() => [i, true, ["k"], 1, 1]));
+        await cluster.sleep(3);
+        expect(read()).toEqual([a, b].map(() => [undefined, false, [], 0, 0]));
+      }
+    });
+  });
+  // MORE
+});
