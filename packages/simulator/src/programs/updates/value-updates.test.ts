@@ -201,25 +201,42 @@ test("with a ring of tagged owners, no addition is lost when a member gets the t
   });
 });
 
-test.for([false, true])(
-  "each addition replaces the expiry of its key (durable: %s)",
-  async (durable) => {
+test.for([{}, { conflict: "observed-remove" }, { policy: "majority" }, { durable: true }] as const)(
+  "an addition keeps the expiry of its key (%o)",
+  async (options) => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
       const [node] = await cluster.form(
         ["a"],
-        durable ? { database: new VirtualDatabase(cluster) } : {},
+        "durable" in options ? { database: new VirtualDatabase(cluster) } : {},
       );
-      const logins = node.map<number>("logins", { durable });
-      for (const key of ["window", "renewed", "lasting"])
-        await logins.add(key, 1, { ttlMs: 10_000 });
+      const logins = node.map<number>("logins", options);
+      for (const key of ["kept", "renewed", "cleared"]) await logins.add(key, 1, { ttlMs: 10_000 });
+      await Promise.all([logins.add("batch", 1, { ttlMs: 10_000 }), logins.add("batch")]);
       await cluster.sleep("5s");
       await logins.add("renewed", 1, { ttlMs: 10_000 });
-      await logins.add("lasting", 1);
-      await cluster.sleep("7s");
-      expect([...logins.keys()].sort()).toEqual(["lasting", "renewed"]);
-      await cluster.sleep("5s");
-      expect([...logins.keys()]).toEqual(["lasting"]);
+      expect(await logins.add("kept")).toBe(2);
+      await logins.set("cleared", 1);
+      await logins.add("cleared");
+      await cluster.sleep("4s");
+      expect(logins.size).toBe(4);
+      await cluster.sleep("2s");
+      expect([...logins.keys()].sort()).toEqual(["cleared", "renewed"]);
+      expect(await logins.add("kept")).toBe(1);
+      await cluster.sleep("15s");
+      expect([...logins.keys()].sort()).toEqual(["cleared", "kept"]);
     });
   },
 );
+
+test("a durable key expires on time although additions follow each other without a pause", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [node] = await cluster.form(["a"], { database: new VirtualDatabase(cluster) });
+    const logins = node.map<number>("logins", { durable: true });
+    await logins.add("ann", 1, { ttlMs: 1000 });
+    const startMs = cluster.now;
+    while (cluster.now - startMs < 2000 && (await logins.add("ann")) > 1);
+    expect(Math.abs(cluster.now - startMs - 1000)).toBeLessThan(50);
+  });
+});

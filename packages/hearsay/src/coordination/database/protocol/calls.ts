@@ -13,6 +13,8 @@ import type { CallPurpose, OpenCall, Step } from "./state.ts";
  * row.
  */
 export const CALL_TIMEOUT_MS: number = CONVERGENCE_MS;
+/** The rise of the arrival lag that always counts, because the database rounds its clock. */
+const LAG_RISE_MS = 5;
 const FIRST_PAUSE_MS = 25;
 const LONGEST_PAUSE_MS = RESPONSE_MS / 2;
 
@@ -35,6 +37,8 @@ export function endCall({ state }: Step, id: number): OpenCall | undefined {
  */
 export function noteAnswer({ state, now }: Step, { sentAt }: OpenCall, nowMs: number): void {
   state.origin = Math.min(Math.max(state.origin ?? -Infinity, nowMs - now), nowMs - sentAt);
+  // One stalled call must not shorten the life of the next key.
+  state.arrivalLagMs = Math.min(nowMs - sentAt - state.origin, 2 * state.arrivalLagMs + LAG_RISE_MS);
   state.outage = undefined;
 }
 
@@ -50,4 +54,12 @@ export function noteFailure({ state, now }: Step, message: string): void {
  */
 export function databaseMs({ state, now }: Pick<Step, "state" | "now">): number {
   return state.origin === undefined ? 0 : state.origin + now;
+}
+
+/**
+ * The time on the database's clock at which a statement that is sent now will run. The estimate
+ * uses the latest call, so its errors cancel out over consecutive statements.
+ */
+export function arrivalMs(step: Pick<Step, "state" | "now">): number {
+  return databaseMs(step) + step.state.arrivalLagMs;
 }

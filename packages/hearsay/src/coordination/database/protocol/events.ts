@@ -12,6 +12,8 @@ export const DURABLE = "hearsay.durable";
 export interface Version {
   readonly stamp: number;
   readonly value: Uint8Array | undefined;
+  /** The time on the database's clock at which the value expires. */
+  readonly expiresAt?: number | undefined;
 }
 
 /** An operation that the application requests on a key. A value of `undefined` deletes the key. */

@@ -282,6 +282,8 @@ export interface DurableState {
   retryAt: Instant;
   /** The estimated time on the database's clock at the moment when this node's clock was 0. */
   origin: number | undefined;
+  /** How much later than `origin` predicts a statement runs in the database. */
+  arrivalLagMs: number;
   /** The total number of rows loaded so far. */
   loadedRows: number;
   /** The number of times that all maps have been reloaded. */
@@ -368,6 +370,7 @@ export function newState(): DurableState {
     outage: undefined,
     retryAt: NEVER,
     origin: undefined,
+    arrivalLagMs: 0,
     loadedRows: 0,
     generation: 0,
     restoredMs: 0,

@@ -20,7 +20,7 @@ import type { DatabaseRow, PeerId, RowAnswer, RowKey } from "../../../core/kerne
 import type { WriteOutcome } from "../../../core/kernel/index.ts";
 import { sumOf } from "../../../gossip/maps/protocol/index.ts";
 import { postToAll, spreadRows } from "./batches.ts";
-import { callDatabase, databaseMs } from "./calls.ts";
+import { arrivalMs, callDatabase, databaseMs } from "./calls.ts";
 import type { DurableFailure, DurableResult, Version } from "./events.ts";
 import { mergeAnswer } from "./gossip.ts";
 import { MAX_STATEMENT_BYTES } from "./paging.ts";
@@ -280,9 +280,12 @@ function attemptOf(
   const { state } = step;
   const operations: Pending[] = [];
   const sums: number[] = [];
-  let { value } = base;
+  // An addition keeps the expiry. The database accepts only a time to live, which it counts from
+  // the statement's arrival.
+  const leftMs = Math.round((base.expiresAt ?? Infinity) - arrivalMs(step));
+  let value = leftMs > 0 ? base.value : undefined;
   let ifStamp: number | undefined = base.stamp;
-  let ttlMs: number | undefined;
+  let ttlMs = leftMs > 0 && leftMs < Infinity ? leftMs : undefined;
   for (const pending of all) {
     const { operation } = pending;
     if (operation.type === "read") continue;
@@ -300,7 +303,8 @@ function attemptOf(
     } else value = operation.value;
     if (operation.type === "swap") [ifStamp, queue.losses] = [operation.ifStamp, operation.losses];
     if (operation.type === "put" && queue.losses >= STARVING_LOSSES) ifStamp = undefined;
-    ttlMs = value === undefined ? undefined : operation.ttlMs;
+    if (operation.type === "add") ttlMs = operation.ttlMs ?? ttlMs;
+    else ttlMs = value === undefined ? undefined : operation.ttlMs;
     operations.push(pending);
   }
   if (operations.length === 0) return undefined;
@@ -420,5 +424,6 @@ function versionOf(
   nowMs: number,
 ): Version {
   const isExpired = (row?.expiresAt ?? Infinity) <= nowMs;
-  return { stamp: row?.stamp ?? 0, value: isExpired ? undefined : row?.value };
+  const value = isExpired ? undefined : row?.value;
+  return { stamp: row?.stamp ?? 0, value, expiresAt: value && row?.expiresAt };
 }

@@ -23,7 +23,7 @@ import { decideUpdate } from "./compare-and-swap.ts";
 import type { UpdateOutcome } from "./compare-and-swap.ts";
 import { epochToCommit, markedName } from "./epochs.ts";
 import type { HostTime, UpdateRefusal, UpdatesEvent, UpdateSettled } from "./events.ts";
-import { liveValues } from "./live-values.ts";
+import { liveValues, ttlOf } from "./live-values.ts";
 import { mutate, UNAWAITED, WRITING } from "./map-state.ts";
 import type { Decision, MapStep } from "./map-state.ts";
 import type { UpdateCall } from "./update-turns.ts";
@@ -243,7 +243,7 @@ function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
   const { map, effects } = step;
   for (let call; (call = map.turns.take()) !== undefined;) {
     const { id } = call;
-    const { key, ttlMs } = call.asked;
+    const { key } = call.asked;
     try {
       const { answer, isWrite, value } = decide(
         step,
@@ -260,8 +260,11 @@ function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
       map.unrecorded.add(key);
       if (value === undefined) {
         mutate(step, WRITING, { type: "delete", key, awaited: undefined, pace }, wallMs);
-      } else
+      } else {
+        const nowMs = step.parts.maps.clusterMs(wallMs, step.now);
+        const ttlMs = ttlOf(call.asked, store.map.rowsAt(key), nowMs);
         mutate(step, WRITING, { type: "set", key, value, ttlMs, awaited: undefined, pace }, wallMs);
+      }
       return askToResume(step);
     } catch (error) {
       effects.notify<UpdateSettled>({ type: "updateSettled", id, error: describeThrown(error) });
@@ -279,12 +282,14 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
   const calls: Decision[] = [];
   for (let bytes = 0, call; bytes < BATCH_BYTES && (call = map.turns.take()) !== undefined;) {
     const { id } = call;
-    const { key, ttlMs } = call.asked;
+    const { key } = call.asked;
     try {
       const known = drafts.get(key)?.values ?? liveValues(step, store, call.asked, wallMs);
       const { answer, isWrite, value } = decide(step, call, known);
       if (isWrite) {
-        const row = store.draft({ key, value, ttlMs }, step.parts.maps.clusterMs(wallMs, now));
+        const [draft, nowMs] = [drafts.get(key), step.parts.maps.clusterMs(wallMs, now)];
+        const ttlMs = ttlOf(call.asked, draft ? [draft.row] : store.map.rowsAt(key), nowMs);
+        const row = store.draft({ key, value, ttlMs }, nowMs);
         drafts.set(key, { row, values: value === undefined ? [] : [value] });
       }
       calls.push({ outcome: { type: "updateSettled", id, answer }, isWrite });

@@ -2,10 +2,11 @@
  * Selects the values on which the leader bases its decisions. Two kinds of stored values are
  * ignored:
  *
- * - An expired value, which the store deletes only at its next periodic check, up to a second late.
+ * - An expired value, which the store deletes only when its timer has run.
  * - For `take`, a value of another epoch, because a lost update may have taken it (`epochs.ts`).
  * @module
  */
+import { isBytes } from "../../../core/kernel/index.ts";
 import type { Row, Sibling } from "../../../gossip/crdt/index.ts";
 import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
 import type { AskedUpdate } from "./compare-and-swap.ts";
@@ -29,6 +30,27 @@ export function liveValues(
   if (live.length === rows.length) return values;
   if (live.length < unexpired.length && values.length > 0) reportRefusedTake(step);
   return values.filter((value) => live.some((row) => hasValue(row, value)));
+}
+
+/**
+ * Returns the time to live of an update's result at the cluster time `nowMs`. An addition without
+ * `ttlMs` keeps the expiry of the key's live `rows`, as `INCR` does in Redis.
+ */
+export function ttlOf(
+  asked: AskedUpdate,
+  rows: readonly Row<unknown>[],
+  nowMs: number,
+): number | undefined {
+  if (asked.ttlMs !== undefined || !("amount" in asked)) return asked.ttlMs;
+  const leftMs = Math.max(
+    0,
+    ...rows.filter(isValue).map(({ expires = Infinity }) => expires - Math.floor(nowMs)),
+  );
+  return leftMs > 0 && leftMs < Infinity ? leftMs : undefined;
+}
+
+function isValue({ value }: Row<unknown>): boolean {
+  return isBytes(value) || (value as Sibling<Uint8Array> | undefined)?.value !== undefined;
 }
 
 /**

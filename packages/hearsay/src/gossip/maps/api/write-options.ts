@@ -76,9 +76,9 @@ export interface UpdateOptions {
    */
   readonly signal?: AbortSignalLike | undefined;
   /**
-   * Milliseconds after which the new value expires on all nodes. Without this option, the key loses
-   * any earlier expiry.
-   * @default no expiry
+   * Milliseconds after which the new value expires on all nodes. Without this option, `add` keeps
+   * the key's expiry, and `update` removes it.
+   * @default no new expiry
    */
   readonly ttlMs?: number;
   /**
