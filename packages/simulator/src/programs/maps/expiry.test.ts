@@ -35,5 +35,30 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
       }
     });
   });
+
+  test.for([3_600_000, -3_600_000])(
+    "a write before ready() gets the time of the cluster (%i ms off)",
+    async (offMs) => {
+      const cluster = new VirtualCluster({ seed: 1 });
+      await cluster.run(async () => {
+        const [a] = await form(cluster, "a", "b", "c");
+        await Promise.all([a.map.set("owner", "old"), a.map.set("deleted", 1)]);
+        await cluster.sleep("1s");
+        const { node, map, set } = create(cluster, "late");
+        cluster.stepClock("late", offMs);
+        await node.start();
+        await Promise.all([
+          map.set("owner", "new"),
+          map.set("lease", 1, { ttlMs: 20_000 }),
+          set.add("lease", { ttlMs: 20_000 }),
+          map.delete("deleted"),
+        ]);
+        await cluster.sleep("15s");
+        expect([[...a.map.keys()].sort(), a.set.size]).toEqual([["lease", "owner"], 1]);
+        await cluster.sleep("6s");
+        expect([[...a.map.entries()], a.set.size]).toEqual([[["owner", "new"]], 0]);
+      });
+    },
+  );
   // MORE
 });

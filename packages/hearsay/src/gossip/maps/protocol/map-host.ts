@@ -19,6 +19,8 @@ export interface MapHost {
   now(): Instant;
   /** The wall-clock time in milliseconds since 1970. It can jump when the clock is set. */
   wallMs(): number;
+  /** How far the cluster time is ahead of `wallMs`. @default 0 @internal */
+  readonly correctionMs?: number;
   /** Calls back once, after `ms`. The returned function cancels the timer. */
   after(ms: number, callback: () => void): () => void;
   /**
