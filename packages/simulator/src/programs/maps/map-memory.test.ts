@@ -24,15 +24,16 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     return { node, troubles, map: (map = "m") => node.map(map) };
   }
 
-  test("a map with many expiring keys keeps only 1,024 tombstones", async () => {
+  test("the tombstones of expired keys take at most an eighth of a limit", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
     await cluster.run(async () => {
-      const nodes = [await start(cluster, "a"), await start(cluster, "b")];
+      const limit = { maxBytes: 800_000 };
+      const nodes = [await start(cluster, "a", limit), await start(cluster, "b", limit)];
       for (let i = 0; i < 1024; i++) await nodes[0]?.map().set(`${i}`, true, { ttlMs: 10_000 });
-      await cluster.sleep("15s");
+      await cluster.sleep("85s");
       const used = () => nodes.map(({ node }) => capacity(node, "memoryMapBytes").used);
       const before = used();
-      expect(Math.max(...before)).toBeLessThan(200_000);
+      expect(Math.max(...before)).toBeLessThan(100_200);
       for (let second = 0; second < 120; second++) {
         for (const [i, { map }] of nodes.entries())
           await map().set(`${second}:${i}`, true, { ttlMs: 10_000 });
@@ -50,6 +51,7 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     await cluster.run(async () => {
       const [a, b] = [(await start(cluster, "a")).map(), (await start(cluster, "b")).map()];
       await Promise.all([a.ready(), b.ready()]);
+      await Promise.all(Array.from({ length: 2000 }, (_, i) => b.set(`${i}`, i, { ttlMs: 1000 })));
       await cluster.sleep("5s");
       cluster.partition(["a"], ["b"]);
       await a.set("ann", "for good");

@@ -113,13 +113,9 @@ const DELETIONS_KEPT = 1 / 4;
  */
 const DELETIONS_TAKEN = 1 / 2;
 /**
- * The maximum number of keys of a map that keep a tombstone after their expiry, in case an older
- * write arrives late. Further keys are dropped a minute after their expiry.
- */
-const MAX_KEPT_EXPIRIES = 1024;
-/**
  * The fraction of a limit that the tombstones of expired keys may use. It is so small that these
- * tombstones alone never cause early garbage collection.
+ * tombstones alone never cause early garbage collection. Further keys are dropped a minute after
+ * their expiry.
  */
 const EXPIRIES_KEPT = DELETIONS_KEPT / 2;
 
@@ -198,15 +194,16 @@ export class MapBudget {
 
   /**
    * Whether one more row can keep its tombstone after its expiry. If busy maps have used up
-   * `EXPIRIES_KEPT` of a limit, each map still gets half of an equal share.
+   * `EXPIRIES_KEPT` of a limit, each map still gets half of an equal share. More than
+   * `maxEntries` tombstones would also cause early garbage collection, so these get half of them.
    * @internal
    */
-  get canKeepExpiry(): boolean {
+  canKeepExpiry(maxEntries: number): boolean {
     const hasCapacity = ({ limit, memory }: Account): boolean =>
       memory.keptExpiries < EXPIRIES_KEPT * limit ||
       2 * memory.maps * this.#own.keptExpiries < EXPIRIES_KEPT * limit;
     return (
-      this.#keptExpiryCount < MAX_KEPT_EXPIRIES &&
+      2 * this.#keptExpiryCount < maxEntries &&
       this.#own.keptExpiries < EXPIRIES_KEPT * (this.cacheBytes ?? Infinity) &&
       this.#accounts.every(hasCapacity)
     );
