@@ -1,6 +1,6 @@
 /**
- * Tracks the differences between clocks that are too small for the cluster time to correct, but
- * large enough to make short-lived keys expire at the wrong time.
+ * Tracks the differences between clocks that agree, but are far enough apart to make short-lived
+ * keys expire at the wrong time unless a majority corrects them.
  * @see docs/protocols/maps.md#clocks
  * @module
  */

@@ -179,3 +179,23 @@ test("the state is bounded, and can be restored", () => {
   restoreState(again, saveState(b.time));
   expect(again.show(...clocks(b))).toEqual(show(b));
 });
+
+test.each([
+  { offsets: [0, 35_000], corrected: [0, 35_000] },
+  { offsets: [0, 400, 0], corrected: [0, 400, 0] },
+  { offsets: [0, 35_000, 0], corrected: [0, 500, 0] },
+  { offsets: [0, -35_000, 0, 20_000, 0], corrected: [0, -500, 0, 500, 0] },
+  { offsets: [0, 0, 35_000, 35_000], corrected: [0, 0, 35_000, 35_000] },
+])("only a majority moves a time towards the median: $offsets", ({ offsets, corrected }) => {
+  const { world, clocks, talk } = started(...offsets);
+  const errors = () => world.live.map((one) => one.time.corrected(...clocks(one)) - NOON - world.ms);
+  talk();
+  expect(errors()).toEqual(corrected);
+});
+
+test("a clock that is set right is not corrected by old readings", () => {
+  const { world, b, clocks, talk } = started(0, -35_000, 0);
+  talk();
+  b.offMs = 0;
+  expect(b.time.corrected(...clocks(b))).toBe(NOON + world.ms);
+});

@@ -7,6 +7,8 @@
  * 2. If a majority of wall clocks agree on a time, that time becomes the cluster time.
  * 3. Without such a majority, the cluster time that has been running longer wins, because the
  *    timestamps of the data are based on it.
+ * 4. If most replicas' times agree with the cluster time but are all earlier, or all later, maps
+ *    use their median (`MedianTime`).
  *
  * Two times _agree_ if they differ by at most `maxDriftMs`. The _origin_ of a clock is the time
  * that it showed when this node's monotonic clock was 0.
@@ -17,6 +19,7 @@ import type { Instant } from "../../core/kernel/index.ts";
 import { ClockSkews } from "./clock-skews.ts";
 import { clockIdOf, ClockVotes } from "./clock-votes.ts";
 import type { RelayedClock } from "./clock-votes.ts";
+import { MedianTime } from "./median-time.ts";
 
 /**
  * Two cluster times whose ages differ by less than this count as equally old, because messages take
@@ -49,7 +52,7 @@ interface TurnClocks {
 
 /** The cluster time, in whole ms since 1970. */
 export function clusterMsOf({ time, wallMs, now }: TurnClocks): number {
-  return wholeMs(time?.read(wallMs, now) ?? wallMs);
+  return wholeMs(time?.corrected(wallMs, now) ?? wallMs);
 }
 
 export function clockReadingOf({ time, wallMs, now }: TurnClocks): ClockReading {
@@ -64,6 +67,7 @@ export function wholeMs(ms: number): number {
 export class ClusterTime {
   readonly votes: ClockVotes;
   readonly skews: ClockSkews = new ClockSkews();
+  private readonly median: MedianTime;
   private origin: number | undefined = undefined;
   /** The monotonic time at which the age of the cluster time was 0. */
   private startedAt = 0;
@@ -71,6 +75,7 @@ export class ClusterTime {
   /** @param replicas returns the live members that share a map with this node, or its neighbours */
   constructor(maxDriftMs: number, replicas: () => ReadonlySet<string>) {
     this.votes = new ClockVotes(maxDriftMs, replicas);
+    this.median = new MedianTime(maxDriftMs, replicas);
   }
 
   /** Returns the cluster time, given this node's wall clock. It does not change any state. */
@@ -80,6 +85,12 @@ export class ClusterTime {
     return this.votes.agree(wall, origin) || this.votes.hasMajority(wall, wall, now)
       ? wallMs
       : origin + now;
+  }
+
+  /** Returns the cluster time, moved towards the median of the replicas' times. */
+  corrected(wallMs: number, now: Instant): number {
+    const ms = this.read(wallMs, now);
+    return ms + this.median.correctionMs(ms - now, now);
   }
 
   /** Records a reading of this node's wall clock, and returns the origin of the cluster time. */
@@ -136,6 +147,7 @@ export class ClusterTime {
       const delayMs = startedAt - this.startedAt;
       const offMs = theirs > ours ? ours - theirs : Math.max(0, ours - theirs - delayMs);
       this.skews.record(node, shown.ageMs === undefined ? 0 : offMs, now);
+      if (shown.ageMs !== undefined) this.median.record(node, ours, offMs, now);
       // If this node's wall clock is wrong, follow the sender's time, because this node would
       // otherwise drift away from the other nodes.
       if (shown.ownMs === undefined && !this.votes.agree(wall, ours)) this.origin = theirs;

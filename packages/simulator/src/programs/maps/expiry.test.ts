@@ -60,5 +60,21 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
       });
     },
   );
-  // MORE
+
+  test.for([35_000, -35_000])(
+    "a clock that is slightly off neither hides nor shortens keys (%i ms)",
+    async (offMs) => {
+      const cluster = new VirtualCluster({ seed: 1 });
+      await cluster.run(async () => {
+        const all = await form(cluster, "a", "b", "c");
+        cluster.stepClock("b", offMs);
+        await cluster.sleep("20s");
+        for (const [i, { map }] of all.entries()) await map.set(`${i}`, i, { ttlMs: 10_000 });
+        await cluster.sleep("8s");
+        expect(all.map(({ map }) => map.size)).toEqual([3, 3, 3]);
+        await cluster.sleep("3s");
+        expect(all.map(({ map }) => map.size)).toEqual([0, 0, 0]);
+      });
+    },
+  );
 });

@@ -117,7 +117,7 @@ function skewError({
   node,
   offMs,
 }: Extract<MapEvent, { type: "mapClockSkewed" }>): HearsayError {
-  const message = `this machine's clock is ${describeOffset(offMs)} the clock of node ${JSON.stringify(node)}, so keys of map ${JSON.stringify(shownName(map))} expire too early or too late. Synchronize the clocks`;
+  const message = `this machine's clock is ${describeOffset(offMs)} the clock of node ${JSON.stringify(node)}, so keys of map ${JSON.stringify(shownName(map))} can expire too early or too late. Synchronize the clocks`;
   return new HearsayError("ERR_CLOCK", message, { received: Math.round(offMs) });
 }
 
