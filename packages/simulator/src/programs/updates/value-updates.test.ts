@@ -235,8 +235,8 @@ test("a durable key expires on time although additions follow each other without
     const [node] = await cluster.form(["a"], { database: new VirtualDatabase(cluster) });
     const logins = node.map<number>("logins", { durable: true });
     await logins.add("ann", 1, { ttlMs: 1000 });
-    const startMs = cluster.now;
-    while (cluster.now - startMs < 2000 && (await logins.add("ann")) > 1);
-    expect(Math.abs(cluster.now - startMs - 1000)).toBeLessThan(50);
+    const startMs = cluster.now();
+    while (cluster.now() - startMs < 2000 && (await logins.add("ann")) > 1);
+    expect(Math.abs(cluster.now() - startMs - 1000)).toBeLessThan(50);
   });
 });

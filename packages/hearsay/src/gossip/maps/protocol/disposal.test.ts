@@ -15,7 +15,7 @@ function set(scene: Scene, node: Node, key: string, ttlMs?: number): Uint8Array 
 /** A replica that has no room for the tombstones of expired keys. */
 function crowded(scene: Scene, name: string): Node {
   const node = scene.node(name);
-  vi.spyOn(node.store.budget, "canKeepExpiry", "get").mockReturnValue(false);
+  vi.spyOn(node.store.budget, "canKeepExpiry").mockReturnValue(false);
   return node;
 }
 
@@ -164,13 +164,13 @@ describe("a map with few expiring keys", () => {
     expect([older.store.size, writer.store.size]).toEqual([0, 0]);
   });
 
-  test("1,024 keys keep their tombstones, and make room when they are forgotten", () => {
+  test("half of maxEntries keys keep their tombstones, and make room when they are forgotten", () => {
     const scene = new Scene();
-    const a = scene.node("a");
-    expect(keptOf(scene, a, "first", 1100)).toBe(1024);
-    const restored = nodeWith(scene, {});
+    const a = scene.node("a", { maxEntries: 2100 });
+    expect(keptOf(scene, a, "first", 1100)).toBe(1050);
+    const restored = scene.node("a", { maxEntries: 2100 });
     restored.store.restore(a.store.save());
-    expect(keptOf(scene, restored, "second", 10)).toBe(1024);
+    expect(keptOf(scene, restored, "second", 10)).toBe(1050);
     scene.pass(1.1, a);
     expect(keptOf(scene, a, "third", 10)).toBe(10);
   });
