@@ -188,7 +188,8 @@ test.each([
   { offsets: [0, 0, 35_000, 35_000], corrected: [0, 0, 35_000, 35_000] },
 ])("only a majority moves a time towards the median: $offsets", ({ offsets, corrected }) => {
   const { world, clocks, talk } = started(...offsets);
-  const errors = () => world.live.map((one) => one.time.corrected(...clocks(one)) - NOON - world.ms);
+  const errors = () =>
+    world.live.map((one) => one.time.corrected(...clocks(one)) - NOON - world.ms);
   talk();
   expect(errors()).toEqual(corrected);
 });

@@ -5,7 +5,8 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
   function create(cluster: VirtualCluster, name: string) {
     const options = { name, seeds: ["a"] };
-    const node = kind === "createNode" ? cluster.createNode(options) : cluster.createGossip(options);
+    const node =
+      kind === "createNode" ? cluster.createNode(options) : cluster.createGossip(options);
     if ("members" in node) node.on("trouble", () => {});
     else node.on("trouble", () => {});
     return { node, map: node.map("m"), set: "members" in node ? node.set("s") : undefined };
@@ -24,7 +25,13 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     await cluster.run(async () => {
       const [a, b] = await form(cluster, "a", "b");
       const read = () =>
-        [a, b].map(({ map, set }) => [map.get("k"), map.has("k"), [...map.keys()], map.size, set?.size ?? map.size]);
+        [a, b].map(({ map, set }) => [
+          map.get("k"),
+          map.has("k"),
+          [...map.keys()],
+          map.size,
+          set?.size ?? map.size,
+        ]);
       for (let i = 0; i < 3; i++) {
         void a.map.set("k", i, { ttlMs: 200 });
         void a.set?.add("k", { ttlMs: 200 });

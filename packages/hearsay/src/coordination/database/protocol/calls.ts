@@ -38,7 +38,10 @@ export function endCall({ state }: Step, id: number): OpenCall | undefined {
 export function noteAnswer({ state, now }: Step, { sentAt }: OpenCall, nowMs: number): void {
   state.origin = Math.min(Math.max(state.origin ?? -Infinity, nowMs - now), nowMs - sentAt);
   // One stalled call must not shorten the life of the next key.
-  state.arrivalLagMs = Math.min(nowMs - sentAt - state.origin, 2 * state.arrivalLagMs + LAG_RISE_MS);
+  state.arrivalLagMs = Math.min(
+    nowMs - sentAt - state.origin,
+    2 * state.arrivalLagMs + LAG_RISE_MS,
+  );
   state.outage = undefined;
 }
 
