@@ -49,12 +49,12 @@ test.for(["createNode", "createGossip"])(
       await write("mixed");
       expect(maps.map(({ size }) => size)).toEqual([1200, 1200, 1200]);
       await cluster.sleep("2m");
-      expect(maps.map((map) => [map.size, map.view().deleted])).toEqual(maps.map(() => [0, 1024]));
+      expect(maps.map((map) => [map.size, map.view().deleted])).toEqual(maps.map(() => [0, 1201]));
       expect(await idleBytes()).toBeLessThan(2 * baseline);
       await nodes[2]?.close();
       await write("upgraded");
       await cluster.sleep("2m");
-      expect(maps.slice(0, 2).map((map) => map.view().deleted)).toEqual([1024, 1024]);
+      expect(maps.slice(0, 2).map((map) => map.view().deleted)).toEqual([2401, 2401]);
     });
   },
 );

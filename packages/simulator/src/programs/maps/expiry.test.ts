@@ -85,3 +85,28 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
     },
   );
 });
+
+test("a node that returns after forgetAfterMs revives no deleted key", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const start = async (name: string) => {
+      const node = cluster.createGossip({ name, seeds: ["a", "b"], maps: { forgetAfterMs: 20_000 } });
+      node.on("trouble", () => {});
+      await node.start();
+      await node.map("m").ready();
+      return node.map("m");
+    };
+    const [a, b, away] = await Promise.all([start("a"), start("b"), start("away")]);
+    await away.set("deleted", 1);
+    await cluster.sleep("5s");
+    cluster.partition(["a", "b"], ["away"]);
+    await a.delete("deleted");
+    await away.set("only copy", 1, { copies: 0 });
+    await cluster.sleep("40s");
+    expect(a.view().deleted).toBe(0);
+    cluster.repair();
+    await cluster.until(() => a.has("only copy"));
+    await cluster.sleep("10s");
+    for (const map of [a, b, away]) expect([...map.keys()]).toEqual(["only copy"]);
+  });
+});

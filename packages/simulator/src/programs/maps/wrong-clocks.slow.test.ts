@@ -153,7 +153,8 @@ describe.for(["createGossip", "createNode"] as const)("%s", (api) => {
   test("keys that a fast clock has expired return when it is corrected", () => {
     const stage = new Stage(api);
     return stage.cluster.run(async () => {
-      await stage.start(["a", "b"]);
+      // A third replica would correct the fast clock.
+      await stage.start(["a"]);
       await stage.start(["fast"], 55_000);
       await stage.map("a").set("k", "v", { ttlMs: 50_000 });
       await stage.cluster.sleep("3s");

@@ -24,7 +24,7 @@ class Replica {
 
   constructor(kind: Parameters<typeof kindOf>[0], options: Partial<MapStoreOptions> = {}) {
     this.store = new MapStore("map", kindOf(kind), { ...STORE_CONFIG, replica: "a", ...options });
-    Object.defineProperty(this.store.budget, "canKeepExpiry", { value: false });
+    Object.defineProperty(this.store.budget, "canKeepExpiry", { value: () => false });
     this.#copy = () => new Replica(kind, options);
   }
 
@@ -174,7 +174,8 @@ describe.for([
       const old = { ...peer().set("old", 2000).row("old"), arrived: START_MS };
       const node = replica().set("a", 9000).set("b", 6000).set("c", 8000).set("d").receive(old);
       const above = vi.fn<(limitMs: number) => undefined>();
-      const time = { read: (wallMs: number) => wallMs, skews: { above } };
+      const read = (wallMs: number): number => wallMs;
+      const time = { read, corrected: read, skews: { above } };
       node.store.maintain({ ...node.turn, time } as unknown as StoreTurn);
       expect(above.mock.calls[0]?.[0]).toBe(3000);
     });
