@@ -90,7 +90,11 @@ test("a node that returns after forgetAfterMs revives no deleted key", async () 
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const start = async (name: string) => {
-      const node = cluster.createGossip({ name, seeds: ["a", "b"], maps: { forgetAfterMs: 20_000 } });
+      const node = cluster.createGossip({
+        name,
+        seeds: ["a", "b"],
+        maps: { forgetAfterMs: 20_000 },
+      });
       node.on("trouble", () => {});
       await node.start();
       await node.map("m").ready();
