@@ -92,10 +92,7 @@ export class Triggers {
     const { node, platform } = this.#program;
     const ready = async (options: AbortOptions): Promise<void> => {
       await node.ready(options);
-      // A topic never becomes ready on a node without peers. Members without channels are not
-      // hearsay nodes, so they do not count.
-      const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
-      if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready(options);
+      await this.#subscribed.get(trigger)?.topic.ready(options);
     };
     return readyWithin(ready, READY_TIMEOUT_MS, platform);
   }

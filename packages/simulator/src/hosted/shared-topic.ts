@@ -82,7 +82,7 @@ export class SharedTopic {
     return this.checker.event(node, event);
   }
 
-  /** Whether `topic.ready()` would resolve on this node. */
+  /** Whether this node has other members, and they all know of its subscription. */
   isReady(node: string): boolean {
     const { directory } = this.#nodes.get(node) as TopicNode;
     return directory.hasOthers && directory.isSettled("topic", TOPIC);

@@ -57,13 +57,30 @@ describe.each(["createNode", "createGossip"] as const)("with %s", (kind) => {
     },
   );
 
-  test.for(["a publication", "history: false"])("%s skips the history", async (cause) => {
+  test.for([0, 10_000])("a publication after %i ms keeps the history", async (ms) => {
     const all = await afterRestart(async (news, cluster, got) => {
-      await cluster.sleep("10s");
-      if (cause === "a publication") await news.publish("own");
+      if (ms > 0) await cluster.sleep(ms);
+      await news.publish("own");
       await cluster.sleep("2s");
       news.subscribe(({ value }) => got.push(value));
-    }, cause === "a publication");
+    });
+    expect(all).toEqual(["old", "new"]);
+  });
+
+  test("a publisher that subscribes after 30 s gets no history", async () => {
+    const all = await afterRestart(async (news, cluster, got) => {
+      await news.publish("own");
+      await cluster.sleep("31s");
+      news.subscribe(({ value }) => got.push(value));
+    });
+    expect(all).toEqual(["new"]);
+  });
+
+  test("history: false skips the history", async () => {
+    const all = await afterRestart(async (news, cluster, got) => {
+      await cluster.sleep("12s");
+      news.subscribe(({ value }) => got.push(value));
+    }, false);
     expect(all).toEqual(["new"]);
   });
 });

@@ -229,7 +229,8 @@ test("a topic that is closed is silent, and frees its place", async () => {
 test("a node that stops tells those who wait for its first link", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
-    const [alone] = await cluster.form(["alone"]);
+    cluster.pause(await cluster.launch({ name: "seed" }));
+    const alone = await cluster.launch({ name: "alone", seeds: ["seed"] });
     const ready = alone.topic("t").ready();
     const outcome = ready.catch((error: unknown) => error);
     await alone.stop();

@@ -43,9 +43,6 @@ import type { Tracing } from "../../../runtime/options/tracing.ts";
  */
 const MAX_LISTED_TOPICS = 1024;
 
-/** How long `ready()` waits on a node without other members before a warning explains the wait. */
-const LONE_WARNING_MS = 10_000;
-
 /** A topic with any message type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
@@ -85,7 +82,6 @@ export class Topics implements Subsystem, TopicOwner {
    * The error with which the node was stopped. Topics that are opened afterwards end immediately.
    */
   #ended: Error | undefined;
-  #cancelLoneWarning: (() => void) | undefined;
 
   constructor(
     { name, eventBuffer, discovery, tracing }: Options,
@@ -150,7 +146,6 @@ export class Topics implements Subsystem, TopicOwner {
   start(): void {
     for (const topic of this.#open.values()) this.#begin(topic);
     this.#readiness.ready({}).then(() => this.#resolveReady(), noop);
-    if (this.#unready.size > 0) this.#warnIfAlone();
   }
 
   deliver(event: NodeEvent): boolean {
@@ -184,6 +179,11 @@ export class Topics implements Subsystem, TopicOwner {
         this.publications.onSettled();
         this.#resolveReady();
         return true;
+      case "fail":
+      case "leave":
+        // A node that is now alone waits for no link in the overlay.
+        this.#resolveReady();
+        return false;
       case "overlayStarted":
       case "neighbourUp":
         this.publications.release();
@@ -217,7 +217,6 @@ export class Topics implements Subsystem, TopicOwner {
 
   close(error: Error): void {
     this.#ended = error;
-    this.#cancelLoneWarning?.();
     this.publications.close(error);
     for (const waiters of this.#unready.values()) waiters.reject(error);
     for (const topic of this.#open.values()) topic.end(error.message);
@@ -228,26 +227,8 @@ export class Topics implements Subsystem, TopicOwner {
     const waiters = this.#unready.get(name) ?? new Waiters();
     const ready = waiters.wait(options);
     if (this.#isReady(name)) waiters.resolve();
-    else {
-      this.#unready.set(name, waiters);
-      this.#warnIfAlone();
-    }
+    else this.#unready.set(name, waiters);
     return ready;
-  }
-
-  /**
-   * Warns if this node stays the only member. The wait does not fail, because a program may use
-   * `ready()` to wait for a second instance.
-   */
-  #warnIfAlone(): void {
-    if (this.host.running === undefined) return;
-    this.#cancelLoneWarning ??= this.after(LONE_WARNING_MS, () => {
-      this.#cancelLoneWarning = undefined;
-      const [name] = [...this.#unready].find(([, { size }]) => size > 0) ?? [];
-      if (name === undefined || this.host.running?.directory.hasOthers !== false) return;
-      const message = `ready() of topic ${JSON.stringify(name)} is waiting for a second instance, because this node is the only member. If your program can run alone, do not await ready(), or pass it a signal`;
-      this.host.warn(new HearsayError("ERR_TIMEOUT", message));
-    });
   }
 
   reconsider(name: string): void {
@@ -328,8 +309,9 @@ export class Topics implements Subsystem, TopicOwner {
 
   #isReady(name: string): boolean {
     const node = this.host.running as TopicNode | undefined;
-    if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
+    if (node === undefined || this.#undeclared.has(name)) return false;
     const { by, hasUncertainList } = this.#readiness;
+    if (!node.directory.hasOthers) return by !== undefined;
     if (this.#hasDiscovery ? by === undefined : hasUncertainList && by === undefined) return false;
     const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);

@@ -32,19 +32,53 @@ test("a lost message is a trouble for a subscriber without onMissed", async () =
   ]);
 });
 
-test("a lone node says why ready() waits, and ready() resolves with a second node", async () => {
+test.for([{}, { discovery: "auto" }, { seeds: ["a"] }] as const)(
+  "ready() resolves on a lone node, which then gets the first message of a newcomer: %j",
+  async (options) => {
+    const cluster = new VirtualCluster();
+    await cluster.run(async () => {
+      const a = await cluster.launch({ name: "a", ...options });
+      const troubles = troublesOf(a);
+      const got: unknown[] = [];
+      a.topic("news", { history: false }).subscribe(({ value }) => got.push(value));
+      await Promise.all([a.topic("news").ready(), a.topic("all", { delivery: "flood" }).ready()]);
+      expect(cluster.now()).toBeLessThan(6000);
+      const b = await cluster.launch({
+        name: "b",
+        ...("discovery" in options ? options : { seeds: ["a"] }),
+      });
+      await b.topic("news").publish("first");
+      await b.close();
+      expect([got, troubles]).toEqual([["first"], []]);
+    });
+  },
+);
+
+test("ready() resolves when the only other member crashes", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
-    let ready: Promise<void> | undefined;
-    const a = await cluster.launch({ name: "a" }, (node) => {
-      ready = node.topic("news").ready();
-    });
-    const troubles = troublesOf(a);
-    await cluster.sleep("30s");
-    await cluster.launch({ name: "b", seeds: ["a"] });
-    await ready;
-    await a.topic("sport").ready();
-    await cluster.sleep("30s");
-    expect(troubles).toEqual([expect.stringMatching(/^ERR_TIMEOUT: ready\(\) of topic "news"/u)]);
+    const [a, b] = await cluster.form(["a", "b"]);
+    await cluster.kill(b);
+    const topics = [a.topic("news"), a.topic("all", { delivery: "flood" })];
+    let count = 0;
+    for (const topic of topics) void topic.ready().then(() => count++);
+    await cluster.sleep("1m");
+    expect(count).toBe(2);
+  });
+});
+
+test.for(["createNode", "createGossip"] as const)("close() ends ready() with %s", async (kind) => {
+  const cluster = new VirtualCluster();
+  await cluster.run(async () => {
+    cluster.pause(await cluster.launch({ name: "seed" }));
+    const node = cluster[kind as "createNode"]({ name: "a", seeds: ["seed"] });
+    await node.start();
+    const news = node.topic("news");
+    const pending = news.ready().catch((error: unknown) => error);
+    await cluster.sleep("100ms");
+    await news.close();
+    const closed = { code: "ERR_STATE", message: expect.stringContaining("news was closed") };
+    expect(await pending).toMatchObject(closed);
+    await expect(news.ready()).rejects.toMatchObject(closed);
   });
 });

@@ -14,6 +14,7 @@ import {
   describeThrown,
   HearsayError,
   isBytes,
+  LazySet,
   NEVER,
   option,
   optionTable,
@@ -183,20 +184,20 @@ export class Topic<T = unknown, Input = any> {
    * while it has subscribers.
    */
   #isUsed = false;
+  #hasSubscribed = false;
   /** The last result of `decide`. */
   #wantsMessages = true;
   /** The reason why publishing is refused, once the topic has ended. */
   #ended: string | undefined;
   #closed: Promise<void> | undefined;
+  /** Rejects each pending call of `ready`. */
+  readonly #unready = new LazySet<() => void>();
   #delivered = 0;
   #subscribers = 0;
   /** The number of handlers that were subscribed without `onMissed`. */
   #withoutOnMissed = 0;
   #lost = 0;
-  /**
-   * The buffer for early messages. It exists until the first subscriber has received them, or until
-   * the program publishes.
-   */
+  /** The buffer for early messages. It exists until the first subscriber has received them. */
   #early: EarlyMessages | undefined;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
@@ -235,15 +236,21 @@ export class Topic<T = unknown, Input = any> {
    * topic. From then on, this node's subscribers receive every message or are told that they missed
    * it. With `delivery: "flood"`, the call also waits for a link in the overlay.
    *
-   * On a node of `createNode` that is the only member, the call waits until a second member joins,
-   * and warns after 10 seconds. If your program can run alone, pass a `signal`.
-   * @throws HearsayError `ERR_STATE` if the node stops first
+   * On a node that is the only member, the call resolves with the node's `ready()`.
+   * @throws HearsayError `ERR_STATE` if the topic or the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#owner.calls.run(
-      () => this.#owner.ready(this.name, checkOptions(options, ONLY_SIGNAL)),
-      options,
-    );
+    return this.#owner.calls.run(() => this.#ready(checkOptions(options, ONLY_SIGNAL)), options);
+  }
+
+  #ready(options: AbortOptions): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const onClose = (): void => reject(new HearsayError("ERR_STATE", this.#ended as string));
+      if (this.#closed !== undefined) return onClose();
+      this.#unready.add(onClose);
+      const settled = this.#owner.ready(this.name, options).then(resolve, reject);
+      void settled.then(() => this.#unready.delete(onClose));
+    });
   }
 
   /**
@@ -258,6 +265,7 @@ export class Topic<T = unknown, Input = any> {
       refuseOptions(arguments[0]);
       if (this.#ended === undefined) {
         this.end(`topic ${this.name} was closed: open it again first`);
+        for (const onClose of this.#unready) onClose();
         this.#closed = this.#owner.closeTopic(this.name);
       }
       return this.#closed;
@@ -266,8 +274,8 @@ export class Topic<T = unknown, Input = any> {
 
   /**
    * Calls `handler` for every future message, until you call the returned function. The topic's
-   * first subscriber also gets the history, if it subscribes within 30 seconds of opening the topic
-   * and before this node publishes on it.
+   * first subscriber also gets the history, if it subscribes within 30 seconds of opening the
+   * topic.
    * @throws HearsayError `ERR_OPTION`
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
@@ -401,7 +409,8 @@ export class Topic<T = unknown, Input = any> {
   begin(): void {
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
-    if (this.options.history && !this.#isUsed) this.#early ??= new EarlyMessages(this.#owner);
+    if (this.options.history && !this.#hasSubscribed)
+      this.#early ??= new EarlyMessages(this.#owner);
   }
 
   /** @internal Returns whether peers should send the topic's messages to this node. */
@@ -447,7 +456,8 @@ export class Topic<T = unknown, Input = any> {
     isHistory: boolean,
     trace?: string,
   ): void {
-    if (this.#early === undefined) return;
+    // A program that publishes and then subscribes does not expect its own earlier messages.
+    if (this.#early === undefined || hops === 0) return;
     // Held messages reach an iterator in one burst, so its buffer counts all of them as history.
     const deliver = (copy: Uint8Array): void =>
       this.#decode(copy, origin, number, hops, true, trace);
@@ -526,10 +536,13 @@ export class Topic<T = unknown, Input = any> {
 
   #count(change: number, hasOnMissed = false): void {
     this.#subscribers += change;
-    if (!this.#isUsed && this.#early !== undefined) {
+    const early = change > 0 && !this.#hasSubscribed ? this.#early : undefined;
+    const getsHistory = early !== undefined && early.remainingMs >= 0;
+    this.#hasSubscribed ||= change > 0;
+    if (early !== undefined) {
       // A program may subscribe late on purpose, so an expired history is reported only to
       // `onMissed`.
-      const isOwed = change > 0 && (hasOnMissed || this.#early.remainingMs >= 0);
+      const isOwed = getsHistory || hasOnMissed;
       // The release is deferred, because a handler may call the unsubscribe function, which
       // `subscribe` has not returned yet.
       if (isOwed) void Promise.resolve().then(() => this.#releaseEarly());
@@ -539,7 +552,7 @@ export class Topic<T = unknown, Input = any> {
     if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
     // A later subscriber must not get the messages that were published while this node had no
     // subscriber.
-    if (!this.#wantsMessages) this.#since = this.#owner.clock.now();
+    if (!this.#wantsMessages && !getsHistory) this.#since = this.#owner.clock.now();
     this.#owner.reconsider(this.name);
   }
 
@@ -548,7 +561,7 @@ export class Topic<T = unknown, Input = any> {
    * their own.
    */
   #publish(value: unknown): Promise<void> | undefined {
-    if (this.#isUsed) this.#releaseEarly();
+    if (this.#hasSubscribed) this.#releaseEarly();
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
     const schema = this.#schema;
     const trace = this.#owner.tracing && activeTrace(this.#owner.tracing);
