@@ -17,11 +17,13 @@ import {
 import type { TopicOptions } from "../../topic/api/topic-options.ts";
 import { Topic } from "../../topic/api/topic.ts";
 import type { TopicOwner } from "../../topic/api/topic.ts";
+import type { RunningGossip } from "./running-gossip.ts";
+import { UnreadMessages } from "./unread-messages.ts";
 
 /** Options of `gossip.topic`. */
 export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding"> {
   /**
-   * Whether a node that joins delivers the earlier messages that its peers still have.
+   * Whether the first subscriber gets the earlier messages that this node or its peers still have.
    * @default true
    */
   readonly history?: boolean;
@@ -32,6 +34,7 @@ export class GossipTopics {
   missed = 0;
   readonly #owner: TopicOwner;
   readonly #open = new Map<string, Topic>();
+  #unread: UnreadMessages | undefined;
   #endReason: string | undefined;
 
   /** @param flush resolves when a peer has confirmed this node's messages */
@@ -45,6 +48,10 @@ export class GossipTopics {
     this.#owner = { ...owner, reconsider: noop, closeTopic };
   }
 
+  start({ reliable }: RunningGossip): void {
+    this.#unread = new UnreadMessages(reliable.log);
+  }
+
   open<T>(name: string, options: GossipTopicOptions<T>): Topic<T> {
     checkTopicName(name);
     checkNames(checkOptions(options), { encoding: true, history: true }, "topic");
@@ -56,7 +63,7 @@ export class GossipTopics {
     checkTopicCount(this.#open.size, this.#owner.calls);
     const topic = new Topic<T>(name, resolveTopicOptions(options), this.#owner);
     this.#open.set(name, topic as Topic);
-    if (this.#endReason === undefined) topic.begin();
+    if (this.#endReason === undefined) this.#begin(topic as Topic);
     else topic.end(this.#endReason);
     return topic;
   }
@@ -64,7 +71,9 @@ export class GossipTopics {
   deliver(message: Delivered): void {
     if (this.#endReason !== undefined) return;
     this.delivered++;
-    this.#open.get(message.topic)?.deliver(message, nameOfOrigin(message.origin));
+    const topic = this.#open.get(message.topic);
+    if (topic === undefined) this.#unread?.add(message);
+    else topic.deliver(message, nameOfOrigin(message.origin));
   }
 
   /** The topic of a lost message is unknown, so every topic gets the report. */
@@ -82,5 +91,12 @@ export class GossipTopics {
     this.#endReason ??= reason;
     for (const topic of this.#open.values()) topic.end(reason);
     for (const topic of this.#open.values()) await topic.validating;
+  }
+
+  #begin(topic: Topic): void {
+    topic.begin();
+    if (!topic.options.history) return;
+    for (const message of this.#unread?.take(topic.name, this.#owner.clock.now()) ?? [])
+      topic.deliver(message, nameOfOrigin(message.origin));
   }
 }

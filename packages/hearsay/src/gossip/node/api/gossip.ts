@@ -249,7 +249,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
 
   /**
    * Opens a topic, or returns the open topic with this name. To receive the earlier messages that
-   * peers still have, open the topic before `start()`, and subscribe within 30 seconds.
+   * the logs still have, subscribe within 30 seconds.
    * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open
    */
   topic<T = unknown, Input = any>(
@@ -447,6 +447,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     });
     const publications = new GossipPublications(node, (error) => this.#warn(error));
     this.#running = { ...node, seeds, publications };
+    this.#topics.start(node);
     node.driver.start(node.machine);
     this.#maps.start(node);
     this.#aggregates.start(node);
