@@ -209,7 +209,8 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /**
    * Deletes a key. In a last-writer-wins map, the deletion overrides all earlier writes on any
    * node, even if this node has not seen the key. In an observed-remove map, it removes only the
-   * values that this node has seen, so concurrent writes survive.
+   * values that this node has seen, so concurrent writes survive, and before `ready()` the call
+   * waits for this node's copy.
    * @throws HearsayError as `set` does
    */
   delete(key: string, options?: WriteOptions): Promise<void>;
@@ -340,7 +341,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /**
    * Deletes all keys that this node currently has, or only the keys with a `prefix`. Each key is
    * deleted as by `delete`. Keys that are set during the call, or that have not reached this node
-   * yet, remain.
+   * yet, remain. Before `ready()`, the call waits for this node's copy.
    * @throws HearsayError as `set` does; some keys may already have been deleted
    */
   clear(options: ClearOptions = {}): Promise<void> {

@@ -74,6 +74,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
   delete(element: string, options: WriteOptions & { readonly copies: "all" }): Promise<WriteResult>;
   /**
    * Removes an element. A concurrent addition that this node has not seen wins over the removal.
+   * Before `ready()`, the call waits for this node's copy.
    * @throws HearsayError as `add` does
    */
   delete(element: string, options?: WriteOptions): Promise<void>;
@@ -86,7 +87,8 @@ export class ReplicatedSet extends SharedValue<SetChange> {
 
   /**
    * Removes all elements that this node currently has, or only the elements with a `prefix`. Each
-   * element is removed as by `delete`. Elements that are added during the call remain.
+   * element is removed as by `delete`. Elements that are added during the call remain. Before
+   * `ready()`, the call waits for this node's copy.
    * @throws HearsayError as `add` does; some elements may already have been removed
    */
   clear(options: ClearOptions = {}): Promise<void> {

@@ -30,6 +30,7 @@ import type {
   KeyOptions,
   CheckedWriteOptions,
 } from "./write-options.ts";
+import { EarlyDeletions } from "./early-deletions.ts";
 import { partialError } from "./map-reports.ts";
 import type { KeyUpdates, MapTable, ScannedPage } from "./map-backend.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
@@ -148,6 +149,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   #bytes = 0;
   /** For each running call of `clear`, the keys that were written since it began. */
   readonly #clearings = new Set<Set<string>>();
+  #earlyDeletions: EarlyDeletions | undefined;
   #writes = 0;
   #changes = 0;
   #watchers = 0;
@@ -333,14 +335,36 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** Returns `undefined` if the write has already completed. */
   protected write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
-    this.checkOpen();
-    const pending =
-      options.signal === undefined
-        ? this.ports.write(asked, options)
-        : abortable(async () => this.ports.write(asked, options), options);
+    const pending = this.#write(asked, options);
+    if (asked.type === "set") this.#earlyDeletions?.onSet(asked.key);
+    // A deletion in a last-writer-wins map also overrides the writes that arrive later.
+    if (asked.type !== "delete" || this.ports.kind === "last-writer-wins") return pending;
+    if (!this.ports.isLoading()) return pending;
+    return this.#repeatWhenReady(options, (isSpared) =>
+      isSpared(asked.key) ? pending : this.#send(asked, options),
+    );
+  }
+
+  #write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
+    const pending = this.#send(asked, options);
     if (pending === undefined) this.#writes++;
     else pending.then(this.countWrite, noop);
     return pending;
+  }
+
+  #send(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
+    this.checkOpen();
+    return options.signal === undefined
+      ? this.ports.write(asked, options)
+      : abortable(async () => this.ports.write(asked, options), options);
+  }
+
+  #repeatWhenReady<T>(
+    { signal }: AbortOptions,
+    remove: (isSpared: (key: string) => boolean) => T | Promise<T>,
+  ): Promise<T> {
+    const ready = this.ports.ready({ signal });
+    return (this.#earlyDeletions ??= new EarlyDeletions()).repeat(ready, remove);
   }
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -358,6 +382,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /**
    * Deletes the local keys that the options select, except keys that are written during the call.
+   * If the map is not ready, the call also waits for its copy, and deletes the keys of that copy.
    */
   protected async deleteChosen(asked: ClearOptions): Promise<void> {
     const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
@@ -365,9 +390,21 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if ("prefix" in asked && asked.prefix === undefined)
       throw optionError("prefix", "text", undefined);
     this.checkOpen();
+    const clear = (isSpared?: (key: string) => boolean): Promise<void> =>
+      this.#clear(prefix, options, isSpared);
+    if (this.isPartial || !this.ports.isLoading()) return clear();
+    await Promise.all([clear(), this.#repeatWhenReady(options, clear)]);
+  }
+
+  async #clear(
+    prefix: string,
+    options: CheckedWriteOptions,
+    isSpared: ((key: string) => boolean) | undefined,
+  ): Promise<void> {
+    this.checkOpen();
     const written = new Set<string>();
     const remove = async (key: string): Promise<unknown> =>
-      this.write({ type: "delete", key }, options);
+      isSpared?.(key) === true ? undefined : this.#write({ type: "delete", key }, options);
     if (this.isPartial) return this.#removeScanned(prefix, remove);
     let deletions: Promise<unknown>[] = [];
     this.#clearings.add(written);
