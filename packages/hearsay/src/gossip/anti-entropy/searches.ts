@@ -516,8 +516,11 @@ export class Searches {
     const search = this.#searchOf(store) as StoreSearch;
     const gap = feared === "lost" && search.hasInherited() ? undefined : feared;
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
-    if (search.isActive() || gap !== undefined)
-      search.end(this.#parts.turn(store, context), lostRows, gap);
+    if (search.isActive() || gap !== undefined) {
+      const { peers, replicas } = this.#parts;
+      const known = gap && [...replicas.candidates()].map((peer) => peers.nameOf(peer));
+      search.end(this.#parts.turn(store, context), lostRows, gap, known);
+    }
     if (search.isActive()) {
       this.states.set(store, {
         ...newSearchState(store),

@@ -22,6 +22,8 @@ export class Search {
   hasInherited = false;
   /** The peers that are also searching, and had no rows that this node lacked. */
   private readonly searching = new Set<string>();
+  /** The members that were live when the search ended with a `gap`, and could not fill it. */
+  private lacking: readonly string[] | undefined = undefined;
 
   constructor(isWanted: boolean) {
     this.isWanted = isWanted;
@@ -49,6 +51,20 @@ export class Search {
    */
   gained(): void {
     if (this.searching.size > 0) this.searching.clear();
+  }
+
+  setGap(gap: IncompleteReason | undefined, members: readonly string[] | undefined): void {
+    this.gap = gap;
+    // A full store has its gap until it has room, whichever replica it meets.
+    this.lacking = gap === "full" ? undefined : members;
+  }
+
+  /**
+   * Called when this node has all rows of a ready replica. A replica that was out of reach closes
+   * the gap, as it would end the search of a node that opens the map now.
+   */
+  caughtUpWith(replica: string): void {
+    if (this.lacking?.includes(replica) === false) this.setGap(undefined, undefined);
   }
 
   end(): void {
