@@ -4,6 +4,7 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
 import { CommandError, isReported, UsageError, written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
@@ -48,7 +49,7 @@ export async function exportMap(
       for await (const piece of download()) {
         if (!(await written(stdout, piece))) throw new Error("cannot write the output");
       }
-    } else await save(file, download());
+    } else await save(file, download(), () => keys === 0);
   } catch (error) {
     if (isReported(error) && !stop.aborted) throw error;
     const outcome = file === "-" ? "the output is incomplete" : `${file} was not written`;
@@ -59,8 +60,27 @@ export async function exportMap(
   stderr.write(`exported ${keyCount(keys)} from ${printable(map)}\n`);
 }
 
-/** Writes the backup atomically, so that an earlier backup is replaced only by a complete one. */
-async function save(path: string, pieces: AsyncIterable<string>): Promise<void> {
+/** Whether a file has keys. A file that cannot be read as a backup may have some. */
+async function mayHaveKeys(file: string): Promise<boolean> {
+  if (((await stat(file).catch(() => undefined))?.size ?? 0) === 0) return false;
+  try {
+    for await (const { content } of readBackup(createReadStream(file)))
+      if (typeof content !== "string") return true;
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+/**
+ * Writes the backup atomically, so that an earlier backup is replaced only by a complete one.
+ * @param isEmpty whether the backup has no keys, which is known after the last piece
+ */
+async function save(
+  path: string,
+  pieces: AsyncIterable<string>,
+  isEmpty: () => boolean,
+): Promise<void> {
   if ((await stat(path).catch(() => undefined))?.isFile() === false) {
     throw new UsageError(
       `${printable(path)} is not a regular file; omit it to use standard output`,
@@ -73,6 +93,11 @@ async function save(path: string, pieces: AsyncIterable<string>): Promise<void> 
     await writeFile(handle, pieces);
     await handle.sync();
     await handle.close();
+    if (isEmpty() && (await mayHaveKeys(file))) {
+      throw new Error(
+        "the map is empty, but the file is not; if the map should be empty, delete the file or export to another one",
+      );
+    }
     await rename(draft, file);
   } finally {
     await handle.close();

@@ -9,7 +9,7 @@ import { printable } from "@hearsay/terminal/printable";
 import { importedSchema } from "../answers/maps.ts";
 import type { ImportedJson } from "../answers/maps.ts";
 import { emptyBackup, readBackup, strictest } from "../files/backup-format.ts";
-import type { BackupEntry, BackupLine, Durability } from "../files/backup-format.ts";
+import type { BackupEntry, BackupLine, ClusterName, Durability } from "../files/backup-format.ts";
 import { TwoPasses } from "../files/two-passes.ts";
 import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
@@ -36,6 +36,7 @@ type Send = (text: string, query: object) => Promise<ImportedJson>;
  * @param copies `undefined` uses the agent's default
  * @param untilSignal runs the writes with signal handling; before the writes, a signal may simply
  * terminate the process
+ * @param allowsOtherCluster hides the backup's cluster name from the agent, which would check it
  */
 export async function importMap(
   agent: AgentClient,
@@ -44,6 +45,7 @@ export async function importMap(
   copies: number | "all" | undefined,
   terminal: Terminal,
   untilSignal: (work: (stop: AbortSignal) => Promise<void>) => Promise<void>,
+  allowsOtherCluster: boolean = false,
 ): Promise<ImportedJson> {
   if (file === "-" && terminal.stdin.isTTY === true) {
     throw new UsageError("expected the name of a backup file, or a backup on standard input");
@@ -54,7 +56,7 @@ export async function importMap(
   let total: number | undefined;
   try {
     const lines = readBackup(input.first(file === "-" ? terminal.stdin : file));
-    total = await validate(lines, send, terminal.stderr);
+    total = await validate(lines, send, terminal.stderr, allowsOtherCluster);
     const report = keyProgress(terminal.stderr, "importing", total);
     await untilSignal(async (stop) => {
       for await (const batch of batches(readBackup(input.second()))) {
@@ -87,12 +89,15 @@ async function validate(
   lines: AsyncIterable<BackupLine>,
   send: Send,
   stderr: Output,
+  allowsOtherCluster: boolean,
 ): Promise<number> {
   const report = keyProgress(stderr, "validating");
   const largest: { readonly size: number; readonly line: BackupLine }[] = [];
   let count = 0;
   let durability: Durability;
+  const sources = new Set<ClusterName>();
   for await (const line of lines) {
+    if (line.sourceCluster !== undefined && !allowsOtherCluster) sources.add(line.sourceCluster);
     durability = strictest(durability, line.durability);
     if (line.warning !== undefined) stderr.write(`hearsay: warning: ${line.warning}\n`);
     if (typeof line.content === "string") continue;
@@ -102,8 +107,10 @@ async function validate(
       if (size > (largest[index]?.size ?? -Infinity)) largest[index] = { size, line };
     }
   }
-  // Send an empty backup first, so that a wrong map or token is not reported as an error in a line.
-  await send(emptyBackup(durability), { dryRun: true });
+  // Send an empty backup first, so that a wrong map, cluster or token is not reported as an error
+  // in a line.
+  const headers = Array.from(sources, (source) => emptyBackup(durability, source));
+  await send(headers.join("") || emptyBackup(durability), { dryRun: true });
   for (const { number, text } of new Set(largest.map(({ line }) => line))) {
     await send(text, { dryRun: true }).catch((error: Error) => {
       const isInvalid = error.cause === "ERR_OPTION" || error.cause === "ERR_MESSAGE_TOO_LARGE";

@@ -160,10 +160,14 @@ it.each([
   ["format-1", ""],
   ["format-2", ""],
   ["missing-replicas", expect.stringContaining("the writes of missing replicas: b")],
+  ["source-cluster", ""],
 ])("imports the stored sample %s", async (name, stderr) => {
   const samples = new URL("../../../../checks/promises/samples/backups/", import.meta.url);
   const sample = readFileSync(new URL(`${name}.jsonl`, samples));
-  expect(await kv(["import", name], sample)).toMatchObject({ status: 0, stderr });
+  const flags = name === "source-cluster" ? ["--other-cluster"] : [];
+  if (flags.length > 0)
+    expect(await kv(["import", name], sample)).toMatchObject(failure(1, "shop"));
+  expect(await kv(["import", name, ...flags], sample)).toMatchObject({ status: 0, stderr });
   const map = node.map(name);
   expect([map.size, map.get("Zoë"), map.get("on")]).toEqual([3, { city: "Zürich 😀" }, true]);
   expect(map.getStored("bytes")?.bytes).toEqual(Uint8Array.of(0xff, 0));
@@ -267,9 +271,49 @@ it("an empty export names its cluster", async () => {
   const [agent] = await cluster.form(["agent"], { database, cluster: "shpo" });
   agent.map("flags", { durable: true });
   const backup = await mapRoutesOf(cluster, agent)("flags/export");
-  expect(await kv(["import", "nothing"], backup.replace("true", "false"))).toMatchObject(
+  const inMemory = backup.replace("true", "false");
+  expect(await kv(["import", "nothing", "--other-cluster"], inMemory)).toMatchObject(
     failure(0, `${warning} "shpo"`),
   );
+});
+
+it("an empty export replaces no backup that has keys", async () => {
+  await node.map("emptied").set("a", 1);
+  await kv(["export", "emptied", file]);
+  const backup = readFileSync(file, "utf8");
+  await node.map("emptied").clear();
+  for (const earlier of [backup, `damaged\n${backup}`]) {
+    writeFileSync(file, earlier);
+    expect(await kv(["export", "emptied", file])).toMatchObject(failure(1, "delete the file"));
+    expect([readFileSync(file, "utf8"), readdirSync(folder)]).toEqual([earlier, ["map.jsonl"]]);
+  }
+  // The file is first missing, then an empty backup, and then has no bytes.
+  for (const prepare of [() => rmSync(file), () => {}, () => writeFileSync(file, "")]) {
+    prepare();
+    expect(await kv(["export", "emptied", file])).toMatchObject(failure(0, "exported 0 keys"));
+  }
+});
+
+it("an import refuses another cluster's backup without --other-cluster", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  onTestFinished(() => cluster.close());
+  const [shop] = await cluster.form(["agent"], { cluster: "shop" });
+  await cluster.run(() => shop.map("flags").set("b", 2));
+  const call = mapRoutesOf(cluster, shop);
+  const ofShop = await call("flags/export");
+  expect(await call("copy/import", ofShop)).toContain('"imported":1');
+
+  await node.map("unnamed").set("a", 1);
+  const own = (await kv(["export", "unnamed"])).stdout;
+  expect(await call("copy/import", own)).toMatch(/ERR_OPTION.*from the cluster without a name/u);
+  for (const parts of [[ofShop], [ofShop, own], [own, ofShop]]) {
+    expect(await kv(["import", "staging"], ...parts)).toMatchObject(
+      failure(1, 'from the cluster "shop", but this agent is in the cluster without a name'),
+    );
+  }
+  expect(node.maps().map(({ name }) => name)).not.toContain("staging");
+  expect(await kv(["import", "staging", "--other-cluster"], ofShop)).toMatchObject({ status: 0 });
+  expect([...node.map("staging")]).toEqual([["b", 2]]);
 });
 
 it.each([

@@ -165,6 +165,7 @@ it.each([
     version: 2,
     map: "m",
     missingReplicas: ["lost"],
+    sourceCluster: null,
   });
   expect(await kv(["export", "m"])).toMatchObject({
     status: 1,

@@ -189,7 +189,10 @@ const addOpen: AddCommand = (kv, context) => {
 const addBackups: AddCommand = (kv, context) => {
   clientCommand(kv, "export", "write a complete backup of a last-writer-wins map, in JSON Lines")
     .argument("<map>", "name of the map")
-    .argument("[file]", "replaced only by a complete backup (default: standard output)")
+    .argument(
+      "[file]",
+      "replaced only by a complete backup, and not by an empty one (default: standard output)",
+    )
     .option(
       "--allow-missing-replicas",
       "export without the replicas that do not answer, and name them in the backup",
@@ -210,6 +213,7 @@ const addBackups: AddCommand = (kv, context) => {
       COPIES[0],
       `${COPIES[1]} (default: 1 if the map is in memory and has another live replica)`,
     )
+    .option("--other-cluster", "accept a backup of a cluster with another name")
     .option("--json", "print JSON")
     .action(async (map: string, file: string | undefined, flags: Flags) => {
       const agent = await context.client(flags);
@@ -222,6 +226,7 @@ const addBackups: AddCommand = (kv, context) => {
         flags["copies"] === undefined ? undefined : copiesOf(flags),
         context.terminal,
         untilSignal,
+        flags["otherCluster"] === true,
       );
       const done = `imported ${keyCount(result.imported)} into ${printable(map)}`;
       const skipped = result.expired > 0 ? `, and skipped ${result.expired} that had expired` : "";

@@ -1,7 +1,7 @@
 /**
  * The backup format of a map, in JSON Lines.
  *
- *     {"format":"hearsay-map","version":2,"map":"flags","durable":true}
+ *     {"format":"hearsay-map","version":2,"map":"flags","durable":true,"sourceCluster":"shop"}
  *     {"key":"a","value":true,"expiresAt":"2027-01-01T00:00:00.000Z"}
  *     {"key":"b","base64":"/wA="}
  *     {"end":true,"keys":2}
@@ -12,8 +12,9 @@
  * An export is ASCII, because shells re-encode other characters. Version 1 was UTF-8, and had
  * neither `durable` nor `keys`.
  *
- * The header of an incomplete export has `missingReplicas`. The header of an empty export has the
- * agent's `cluster`, which is `null` if the agent has no cluster name.
+ * `sourceCluster` is the exporting agent's cluster name, or `null` if it has none. Backups of 0.8
+ * and earlier lack the field. The header of an empty export repeats the name as `cluster`, which
+ * makes readers warn. The header of an incomplete export has `missingReplicas`.
  * @module
  */
 import { NOT_UTF8, textDecoder } from "@hearsay/terminal/file-text";
@@ -42,12 +43,17 @@ export interface BackupEntry {
  */
 export type Durability = boolean | "unknown" | undefined;
 
+/** The name of a cluster, or `null` for a cluster without a name. */
+export type ClusterName = string | null;
+
 export interface BackupLine {
   readonly number: number;
   readonly text: string;
   readonly content: BackupEntry | "header" | "end";
   /** The durability that the line states, if it is a header. */
   readonly durability?: Durability;
+  /** The exporting agent's cluster, if the line is a header that states it. */
+  readonly sourceCluster?: ClusterName | undefined;
   /**
    * A warning about missing replicas, an empty export, the first rounded number, or a wrong count
    * in an end line.
@@ -55,7 +61,7 @@ export interface BackupLine {
   readonly warning?: string | undefined;
 }
 
-type ParsedLine = Pick<BackupLine, "content" | "durability" | "warning"> & {
+type ParsedLine = Pick<BackupLine, "content" | "durability" | "sourceCluster" | "warning"> & {
   readonly version?: number;
   readonly isRounded?: boolean;
   readonly keys?: number | undefined;
@@ -69,13 +75,15 @@ const FORMAT = "hearsay-map";
 const FIELDS = new Set(["key", "value", "base64", "expiresAt"]);
 const timeSchema = z.iso.datetime({ offset: true });
 
-export function backupHeader(
-  map: string,
-  durable?: boolean,
-  missingReplicas?: readonly string[],
-  cluster?: string | null,
-): string {
-  const header = { format: FORMAT, version: 2, map, durable, missingReplicas, cluster };
+interface HeaderFields {
+  readonly durable?: boolean | undefined;
+  readonly missingReplicas?: readonly string[] | undefined;
+  readonly cluster?: ClusterName | undefined;
+  readonly sourceCluster?: ClusterName;
+}
+
+export function backupHeader(map: string, fields: HeaderFields = {}): string {
+  const header = { format: FORMAT, version: 2, map, ...fields };
   return `${ascii(JSON.stringify(header))}\n`;
 }
 
@@ -87,8 +95,8 @@ export function backupEnd(keys: number): string {
  * Returns a backup without keys. It has format version 1, because only that version can leave the
  * durability unstated.
  */
-export function emptyBackup(durable: Durability): string {
-  return `${JSON.stringify({ format: FORMAT, version: 1, durable })}\n{"end":true}\n`;
+export function emptyBackup(durable: Durability, sourceCluster?: ClusterName): string {
+  return `${JSON.stringify({ format: FORMAT, version: 1, durable, sourceCluster })}\n{"end":true}\n`;
 }
 
 /** Returns the stricter of two durabilities, to combine the headers of concatenated backups. */
@@ -150,7 +158,7 @@ export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
     } catch (error) {
       throw invalid(number, printable((error as Error).message));
     }
-    const { content, durability, keys = entries } = parsed;
+    const { content, durability, sourceCluster, keys = entries } = parsed;
     if (content === "header" && needsEnd) break;
     let warning = keys === entries ? parsed.warning : countWarning(number, keys, entries);
     if (typeof content === "string")
@@ -165,7 +173,7 @@ export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
     }
     last = number;
     entries = typeof content === "string" ? 0 : entries + 1;
-    yield { number, text, content, durability, warning };
+    yield { number, text, content, durability, sourceCluster, warning };
   }
   if (last === 0) throw invalid(1, "the backup is empty; check whether its export failed");
   if (needsEnd) {
@@ -180,10 +188,17 @@ function missingWarning(replicas: unknown): string | undefined {
   return `the backup may lack the writes of missing replicas: ${names}`;
 }
 
-function emptyWarning(cluster: unknown): string | undefined {
-  if (cluster !== null && typeof cluster !== "string") return undefined;
-  const where = cluster === null ? "without a name" : printable(JSON.stringify(cluster));
-  return `the backup is empty, because the map had no keys in the cluster ${where}; if you expected keys, give the exporting agent the cluster name of your application with --cluster`;
+export function describeCluster(name: ClusterName): string {
+  return `the cluster ${name === null ? "without a name" : printable(JSON.stringify(name))}`;
+}
+
+function parseCluster(name: unknown): ClusterName | undefined {
+  return name === null || typeof name === "string" ? name : undefined;
+}
+
+function emptyWarning(cluster: ClusterName | undefined): string | undefined {
+  if (cluster === undefined) return undefined;
+  return `the backup is empty, because the map had no keys in ${describeCluster(cluster)}; if you expected keys, give the exporting agent the cluster name of your application with --cluster`;
 }
 
 function countWarning(line: number, keys: number, entries: number): string {
@@ -221,9 +236,14 @@ function parseLine(text: string, mayRound: boolean): ParsedLine {
   if (format === FORMAT) {
     const unstated = version === 2 || durable === "unknown" ? "unknown" : undefined;
     const durability = typeof durable === "boolean" ? durable : unstated;
-    const warnings = [missingWarning(fields["missingReplicas"]), emptyWarning(fields["cluster"])];
+    const warnings = [
+      missingWarning(fields["missingReplicas"]),
+      emptyWarning(parseCluster(fields["cluster"])),
+    ];
     const warning = warnings.filter(Boolean).join("; ") || undefined;
-    if (version === 1 || version === 2) return { content: "header", version, durability, warning };
+    const sourceCluster = parseCluster(fields["sourceCluster"]);
+    if (version === 1 || version === 2)
+      return { content: "header", version, durability, sourceCluster, warning };
     throw new Error(
       "expected version 1 or 2 of the format; use the hearsay that wrote this backup",
     );

@@ -17,12 +17,13 @@ import {
   backupEnd,
   backupHeader,
   backupLine,
+  describeCluster,
   InvalidBackup,
   MAX_BACKUP_LINE_BYTES,
   readBackup,
   strictest,
 } from "../../../files/backup-format.ts";
-import type { BackupEntry, Durability } from "../../../files/backup-format.ts";
+import type { BackupEntry, ClusterName, Durability } from "../../../files/backup-format.ts";
 import { isTurnOver, nextTurn } from "../../../turns.ts";
 import { ApiError } from "../../server/errors.ts";
 import { textOf } from "../../server/json-pieces.ts";
@@ -96,16 +97,17 @@ function* exportedLines(
     const stored = map.getStored(key);
     return stored && backupLine({ key, ...stored });
   };
-  // Without a database, the agent holds even a durable map in memory, so it cannot tell whether the
-  // map is durable.
-  yield backupHeader(
-    map.name,
-    node.hasDatabase ? map.view().isDurable === true : undefined,
-    missing,
-    // An empty export records the cluster name, because an agent with the wrong name may never meet
-    // the application's nodes, and reads different database rows.
-    map.size === 0 ? (clusterIn(node.local.meta) ?? null) : undefined,
-  );
+  const sourceCluster = clusterOf(node);
+  yield backupHeader(map.name, {
+    // Without a database, the agent holds even a durable map in memory, so it cannot tell whether
+    // the map is durable.
+    durable: node.hasDatabase ? map.view().isDurable === true : undefined,
+    missingReplicas: missing,
+    // An empty export warns with the cluster name, because an agent with the wrong name may never
+    // meet the application's nodes, and reads different database rows.
+    cluster: map.size === 0 ? sourceCluster : undefined,
+    sourceCluster,
+  });
   let keys = 0;
   for (const line of new KeyPage(node, () => map.keys(), {}, lineOf).items.items) {
     if (line !== undefined) keys++;
@@ -138,7 +140,8 @@ function importRoute(node: BackupNode): Route {
       dryRun: z.enum(["true", "false"], "true or false").optional().describe("only validate"),
     },
     handle: async ({ params: { map: name }, body, query: { copies: asked, dryRun } }) => {
-      const { entries, durability, warnings } = await readBody(body);
+      const { entries, durability, sources, warnings } = await readBody(body);
+      for (const source of sources) checkSource(source, clusterOf(node));
       const map = await targetMap(node, name, durability, warnings);
       // Wait for the map's initial state, so that the imported writes are newer than any deletions
       // in that state.
@@ -188,6 +191,20 @@ function importRoute(node: BackupNode): Route {
   });
 }
 
+function clusterOf(node: BackupNode): ClusterName {
+  return clusterIn(node.local.meta) ?? null;
+}
+
+/**
+ * An agent with the wrong cluster name would import the keys where the application never sees them.
+ * @throws HearsayError `ERR_OPTION`
+ */
+function checkSource(source: ClusterName, own: ClusterName): void {
+  if (source === own) return;
+  const message = `the backup is from ${describeCluster(source)}, but this agent is in ${describeCluster(own)}: start the agent with the right --cluster. To import it here, pass --other-cluster, or remove "sourceCluster" from the backup's header`;
+  throw new HearsayError("ERR_OPTION", message);
+}
+
 function aloneWarning(replicas: readonly string[]): string {
   return `only this agent is known to have the imported keys, because no other replica answers: ${replicas.join(", ")}. Keep the agent running until another replica is ready`;
 }
@@ -228,15 +245,17 @@ async function targetMap(
 
 interface BackupBody {
   readonly entries: BackupEntry[];
+  readonly sources: Set<ClusterName>;
   readonly warnings: string[];
   durability?: Durability;
 }
 
 /** @throws ApiError `ERR_BODY` */
 async function readBody(body: Uint8Array): Promise<BackupBody> {
-  const read: BackupBody = { entries: [], warnings: [] };
+  const read: BackupBody = { entries: [], sources: new Set(), warnings: [] };
   try {
-    for await (const { content, durability, warning } of readBackup(inSteps(body))) {
+    for await (const { content, durability, sourceCluster, warning } of readBackup(inSteps(body))) {
+      if (sourceCluster !== undefined) read.sources.add(sourceCluster);
       if (typeof content !== "string") read.entries.push(content);
       if (warning !== undefined) read.warnings.push(warning);
       read.durability = strictest(read.durability, durability);
