@@ -36,7 +36,6 @@ it.each([
   ["--discover shop", "--secret false"],
   ["--discovery dns:shop.invalid", "--secret false"],
   ["--secret SECRET", "--http-open"],
-  ["--discovery local --bind 127.0.0.1", "--http-open"],
   ["--encrypt KEY --bind 127.0.0.1", "--http-open"],
   ["--encrypt KEY --http-token TOKEN RPC", "--rpc-open"],
   ["--secret SECRET --http-open RPC", "--rpc-open"],
@@ -53,6 +52,7 @@ it.each([
 it.each([
   ["--bind 127.0.0.1 --join 127.0.0.1:7000", "127.0.0.1:7946"],
   ["--discovery local", "127.0.0.1:7946"],
+  ["--discovery local --bind 127.0.0.1", "127.0.0.1:7946"],
   ["--secret false", "0.0.0.0:7946"],
   ["--secret SECRET --http-token TOKEN", "0.0.0.0:7946"],
   ["--encrypt KEY RPC --rpc-auth sesame", "0.0.0.0:7946"],

@@ -26,6 +26,8 @@ class AesGcmKey implements AeadKey {
       .slice(0, FINGERPRINT_DIGITS);
     this.#algorithm = `aes-${(8 * bytes.length) as 128 | 192 | 256}-gcm`;
     this.#key = createSecretKey(bytes);
+    // A runtime without AES-256-GCM cannot encrypt at all, which the node's start reports.
+    if (this.#algorithm === "aes-256-gcm") return;
     try {
       // Deno has no AES-192-GCM, so every message would fail.
       crypto.createCipheriv(this.#algorithm, this.#key, new Uint8Array(NONCE_BYTES));

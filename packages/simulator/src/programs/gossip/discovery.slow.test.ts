@@ -131,8 +131,10 @@ test("a node of a large cluster asks its provider rarely, and for few instances"
   }));
 
 test("registries, unknown providers, and seeds together with discovery are refused", () => {
+  const create = (options: Parameters<typeof createGossip>[0]) =>
+    createGossip({ ...options, secret: false });
   for (const discovery of ["auto", "local", postgresDiscovery(never)])
-    expect(() => createGossip({ discovery })).toThrow("keeps no member list");
-  expect(() => createGossip({ discovery: "consul" })).toThrow("expected dns:NAME");
-  expect(() => createGossip({ discovery: "list:a", seeds: ["a"] })).toThrow("seeds: expected none");
+    expect(() => create({ discovery })).toThrow("keeps no member list");
+  expect(() => create({ discovery: "consul" })).toThrow("expected dns:NAME");
+  expect(() => create({ discovery: "list:a", seeds: ["a"] })).toThrow("seeds: expected none");
 });
