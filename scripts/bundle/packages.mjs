@@ -31,7 +31,7 @@ const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.di
 const groups = [
   {
     name: "base",
-    test: /core.(?:kernel.(?:durations|options|saved|time)|codec.(?:crc32|message|struct|reader|writer))\.ts$/u,
+    test: /core.(?:kernel.(?:call-options|durations|options|saved|time)|codec.(?:crc32|message|struct|reader|writer))\.ts$/u,
   },
   { name: "rumors", test: /gossip.rumor-mongering/u },
   { name: "crdt", test: /gossip.crdt/u },
