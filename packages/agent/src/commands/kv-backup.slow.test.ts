@@ -313,7 +313,7 @@ it("an import refuses another cluster's backup without --other-cluster", async (
   }
   expect(node.maps().map(({ name }) => name)).not.toContain("staging");
   expect(await kv(["import", "staging", "--other-cluster"], ofShop)).toMatchObject({ status: 0 });
-  expect([...node.map("staging")]).toEqual([["b", 2]]);
+  expect(Array.from(node.map("staging"))).toEqual([["b", 2]]);
 });
 
 it.each([
