@@ -45,6 +45,7 @@ const COMPARISONS = {
   ],
   "large-maps": ["maps/large-maps.mjs"],
   snapshots: ["maps/snapshots.mjs"],
+  tenants: ["maps/tenants.mjs"],
   cli: ["startup/cli.mjs", "15", "members", "kv get"],
 };
 

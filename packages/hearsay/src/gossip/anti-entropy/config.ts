@@ -27,6 +27,7 @@ export interface AntiEntropyConfig {
   readonly newsHops: number;
   /**
    * The maximum number of stores on a node. Opening another store fails with `ERR_QUEUE_FULL`.
+   * `createNode` sets it to 16,384.
    * @default 1024
    */
   readonly maxStores: number;
@@ -62,6 +63,7 @@ export interface AntiEntropyConfig {
   /**
    * The maximum number of datagrams and summaries answered in one round. Further messages are
    * ignored (`tooManyAnswers`). Comparisons on connections are limited by `maxRoundBytes`.
+   * `createNode` sets it to 16,384.
    * @default 1024
    */
   readonly maxAnswers: number;

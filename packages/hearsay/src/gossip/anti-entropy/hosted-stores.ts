@@ -15,16 +15,19 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Saved } from "../../core/kernel/index.ts";
 import type { Comparison, HostedStore, Store, StoreMaker, StoreSpec } from "./store.ts";
+import { StoreChecksum } from "./store-checksum.ts";
 import { MAX_STORE_NAME } from "./wire.ts";
 
 export class StoreRow implements HostedStore {
   readonly spec: StoreSpec;
   readonly store: Store;
+  readonly checksum: StoreChecksum;
   readonly #comparison: Comparison;
 
   constructor(spec: StoreSpec, { store, comparison }: HostedStore) {
     this.spec = spec;
     this.store = store;
+    this.checksum = new StoreChecksum(spec.store, comparison.summary);
     this.#comparison = comparison;
   }
 
@@ -40,6 +43,7 @@ export class HostedStores {
   private readonly rows = new LazyMap<string, StoreRow>();
   /** The index of the store that is compared first in the next round. */
   private next = 0;
+  #names: readonly string[] | undefined;
 
   constructor(make: StoreMaker, maxStores: number) {
     this.#make = make;
@@ -47,7 +51,11 @@ export class HostedStores {
   }
 
   get names(): readonly string[] {
-    return [...this.rows.keys()];
+    return (this.#names ??= [...this.rows.keys()]);
+  }
+
+  get all(): Iterable<StoreRow> {
+    return this.rows.values();
   }
 
   get size(): number {
@@ -77,16 +85,18 @@ export class HostedStores {
     if (this.rows.size >= this.#maxStores) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
-        `maxStores: ${this.#maxStores} stores are already open: close some of them`,
+        `maxStores: ${this.#maxStores} stores are already open. Raise maxStores, or use fewer stores`,
       );
     }
     const spec: StoreSpec = { store, kind, options };
     this.rows.set(store, new StoreRow(spec, this.#make(spec)));
+    this.#names = undefined;
   }
 
   close(store: string): void {
     this.rows.get(store)?.store.close?.();
     this.rows.delete(store);
+    this.#names = undefined;
   }
 
   /** Returns the next stores to compare in rotation, at most `count` of them. */

@@ -70,6 +70,13 @@ export class ListedReplicas {
     return replicas.filter(stays).length >= 2;
   }
 
+  /** Whether there are at most `count` other live members. */
+  hasAtMost(count: number): boolean {
+    let left = count;
+    for (const _ of this.#directory?.members ?? NONE) if (left-- === 0) return false;
+    return this.#directory !== undefined;
+  }
+
   /** Whether the peer is a live member with a directory. */
   isMember(peer: PeerId): boolean {
     return this.#peers.has(peer) && this.named(this.#peers.nameOf(peer)) === peer;

@@ -137,6 +137,12 @@ const THOROUGH_EVERY = 3;
  */
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
 /**
+ * With more than `searches` at once, a node sends its requests in sessions, which batch messages and
+ * lose none, unless that would connect it to more than `members`. It also waits a millisecond for
+ * each search before it repeats a request, up to `longestMs`, so that it does not add to a backlog.
+ */
+const MANY = { searches: 64, members: 32, longestMs: 2 * RESPONSE_MS } as const;
+/**
  * After this many attempts without progress, which take about a minute, the store reports which
  * members it waits for.
  */
@@ -172,6 +178,10 @@ export class Searches {
 
   get deadline(): Instant {
     return this.due.next;
+  }
+
+  get size(): number {
+    return this.states.size;
   }
 
   has(store: string): boolean {
@@ -393,7 +403,7 @@ export class Searches {
     const { store } = state;
     const search = this.#searchOf(store) as StoreSearch;
     const waitMs = Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest);
-    this.due.set(store, later(now, waitMs));
+    this.due.set(store, later(now, Math.max(waitMs, Math.min(this.size, MANY.longestMs))));
     state.hasCompared = false;
     if (!search.isActive()) return this.review(store, context);
     if (search.isFull()) return this.#end(state, "full", context);
@@ -473,7 +483,8 @@ export class Searches {
       gap: "",
     };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
-    this.#send(peer, request, context, isPosted);
+    const isOneOfMany = this.size > MANY.searches && this.#parts.replicas.hasAtMost(MANY.members);
+    this.#send(peer, request, context, isPosted || isOneOfMany);
   }
 
   /**

@@ -11,10 +11,13 @@
  *
  * A _busy_ store gets so many changes that some are always in flight. A comparison would find them
  * missing and send them again, so a busy store is compared less often.
+ *
+ * With thousands of stores, the buckets that differ contain more stores than a round compares. The
+ * stores that have changed since the two nodes last agreed are then compared first.
  * @module
  */
-import { DecodeError, HASHER, LazyMap, LazySet } from "../../core/kernel/index.ts";
-import type { PeerId, Rng } from "../../core/kernel/index.ts";
+import { DecodeError, LazyMap, LazySet } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, Rng } from "../../core/kernel/index.ts";
 import type { StoreRow } from "./hosted-stores.ts";
 import { clockReadingOf } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
@@ -49,13 +52,17 @@ const BUSY_BYTES: number = 64 << 10;
  * is still repaired within seconds.
  */
 const BUSY_ROUNDS = 4;
+/** The share of a round's comparisons that is reserved for stores without a recent change. */
+const UNCHANGED_SHARE = 1 / 4;
 
 export class Summaries {
   readonly #parts: AntiEntropyParts;
   /** A store that is still searching for a replica to copy chooses its own partners. */
   readonly #searches: Searches;
-  /** The stores that a summary has already covered in the current rotation. */
-  private readonly covered = new LazySet<string>();
+  /** The peers that have been sent a summary in the current rotation, which covers their stores. */
+  private readonly covered = new LazySet<PeerId>();
+  /** For each peer that shares many stores, the time at which all checksums were last equal. */
+  private readonly agreedAt = new LazyMap<PeerId, Instant>();
   /** For each store, the bytes of the changes that have arrived in this round. */
   private readonly changedBytes = new LazyMap<string, number>();
   /** For each busy store, the number of rounds since its last comparison. */
@@ -76,16 +83,19 @@ export class Summaries {
     this.changedBytes.clear();
     const hasWaited = (store: string): boolean => (busy.get(store) ?? 0) >= BUSY_ROUNDS;
     let sent = 0;
-    for (const store of stores.names) {
-      if (this.covered.has(store) || replicas.of(store).length === 0) continue;
+    const isCovered = (peer: PeerId): boolean => this.covered.has(peer);
+    for (const row of stores.all) {
+      const listed = row.checksum.refresh(replicas, context.now);
+      if (listed.length === 0 || listed.some(isCovered)) continue;
+      const { store } = row.spec;
       if (this.#searches.has(store) || (busy.has(store) && !hasWaited(store))) continue;
       if (sent++ === MAX_SUMMARIES) return;
       const peer = this.#partnerOf(store, context.rng);
-      const shared = this.#sharedWith(peer);
-      for (const { spec } of shared) this.covered.add(spec.store);
+      const shared = this.#sharedWith(peer, context.now);
+      this.covered.add(peer);
       this.#send(this.#sumsOf(shared, 1), peer, context);
-      const due = shared.filter(({ spec, comparison }) => {
-        return comparison.summary?.isDue() !== false || hasWaited(spec.store);
+      const due = shared.filter(({ spec, checksum }) => {
+        return checksum.isDue || (busy.size > 0 && hasWaited(spec.store));
       });
       const chosen = namesOf(this.#some(due, context.rng));
       for (const name of chosen) if (busy.has(name)) busy.set(name, 0);
@@ -109,7 +119,7 @@ export class Summaries {
     const { time, wallMs: ownMs } = turn("", context);
     time?.onReading(peers.nameOf(peer), summary, ownMs, context.now);
     if (!throttled.mayAnswer(context.effects)) return;
-    const shared = this.#sharedWith(peer);
+    const shared = this.#sharedWith(peer, context.now);
     const own = this.#sumsOf(shared, buckets);
     const [equal, different]: [StoreRow[], StoreRow[]] = [[], []];
     for (const row of shared) {
@@ -119,9 +129,12 @@ export class Summaries {
     for (const { spec, comparison } of this.#some(equal, context.rng)) {
       comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, context));
     }
+    if (different.length === 0 && shared.length > config.storesPerRound) {
+      this.agreedAt.set(peer, context.now);
+    }
     if (buckets > 1 || different.length <= 2) {
       const calm = different.filter(({ spec }) => !this.busy.has(spec.store));
-      return compare(namesOf(this.#some(calm, context.rng)), peer, context);
+      return compare(namesOf(this.#likelyToDiffer(calm, peer, context.rng)), peer, context);
     }
     // With this many buckets, the checksums take as many bytes as the comparisons of one bucket.
     const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
@@ -136,22 +149,24 @@ export class Summaries {
     return group[rng.below(group.length)] as PeerId;
   }
 
-  #sharedWith(peer: PeerId): StoreRow[] {
+  #sharedWith(peer: PeerId, now: Instant): StoreRow[] {
     const { replicas, stores } = this.#parts;
-    const names = stores.names.filter(
-      (one) => replicas.of(one).includes(peer) && !this.#searches.has(one),
-    );
-    return names.map((name) => stores.find(name));
+    const shared: StoreRow[] = [];
+    const isSearching = this.#searches.size > 0;
+    for (const row of stores.all) {
+      if (!row.checksum.refresh(replicas, now).includes(peer)) continue;
+      if (!isSearching || !this.#searches.has(row.spec.store)) shared.push(row);
+    }
+    return shared;
   }
 
   #sumsOf(rows: readonly StoreRow[], buckets: number): number[] {
     const sums = Array.from({ length: 2 * buckets }, () => 0);
     for (const row of rows) {
-      const { high, low } = row.comparison.summary?.fingerprint() ?? { high: 0, low: 0 };
+      const { high, low } = row.checksum;
       const at = 2 * bucketOf(row, buckets);
-      const named = HASHER.begin(1).text(row.spec.store).word(high).word(low);
-      sums[at] = ((sums[at] as number) + named.high) >>> 0;
-      sums[at + 1] = ((sums[at + 1] as number) + named.low) >>> 0;
+      sums[at] = ((sums[at] as number) + high) >>> 0;
+      sums[at + 1] = ((sums[at + 1] as number) + low) >>> 0;
     }
     return sums;
   }
@@ -163,6 +178,21 @@ export class Summaries {
       peer,
       context.effects,
     );
+  }
+
+  /**
+   * Selects stores from the buckets that differ. A share goes to the stores that have not changed
+   * on this node, because they may have changed on the peer.
+   */
+  #likelyToDiffer(rows: readonly StoreRow[], peer: PeerId, rng: Rng): readonly StoreRow[] {
+    const { storesPerRound } = this.#parts.config;
+    const agreedAt = this.agreedAt.get(peer);
+    if (agreedAt === undefined || rows.length <= storesPerRound) return this.#some(rows, rng);
+    const changed = rows.filter(({ checksum }) => checksum.changedAt > agreedAt);
+    const others = rows.filter(({ checksum }) => checksum.changedAt <= agreedAt);
+    const reserved = Math.min(others.length, Math.floor(storesPerRound * UNCHANGED_SHARE));
+    const first = this.#some(changed, rng).slice(0, storesPerRound - reserved);
+    return [...first, ...this.#some(others, rng).slice(0, storesPerRound - first.length)];
   }
 
   /** Selects at most `storesPerRound` consecutive stores, starting at a random index. */
@@ -181,6 +211,6 @@ function namesOf(rows: readonly StoreRow[]): string[] {
   return rows.map(({ spec }) => spec.store);
 }
 
-function bucketOf({ spec }: StoreRow, buckets: number): number {
-  return buckets === 1 ? 0 : HASHER.begin(2).text(spec.store).high % buckets;
+function bucketOf({ checksum }: StoreRow, buckets: number): number {
+  return checksum.nameHash % buckets;
 }

@@ -6,6 +6,7 @@
  */
 import { resolveAveragingConfig } from "../../gossip/aggregation/protocol/index.ts";
 import { resolveAntiEntropyConfig } from "../../gossip/anti-entropy/index.ts";
+import { MAX_MAPS } from "../../gossip/maps/protocol/index.ts";
 import { resolveCompositionConfig } from "../../core/composition/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
 import { resolveDetectionConfig } from "../../gossip/detection/index.ts";
@@ -52,7 +53,13 @@ export function configsOf(blueprint: Omit<Blueprint, keyof Boot>): Configs {
     aggregates: aggregates && resolveAveragingConfig({ ...AGGREGATES_DEFAULTS, ...aggregates }),
     maps: maps && {
       ...maps,
-      antiEntropy: resolveAntiEntropyConfig({ packetBytes, ...maps.antiEntropy }),
+      antiEntropy: resolveAntiEntropyConfig({
+        packetBytes,
+        maxStores: MAX_MAPS,
+        // The first copy of a small map takes datagrams, so this limits how fast maps can be opened.
+        maxAnswers: MAX_MAPS,
+        ...maps.antiEntropy,
+      }),
     },
     detection: detection && resolveDetectionConfig({ packetBytes, ...detection }),
     state: state && stateConfig(state, packetBytes),

@@ -1,13 +1,17 @@
 /** When a node with `holdAll` gives up a replica. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
-import type { HearsayNode } from "../../../node/node.ts";
-import { MAX_MAPS } from "../../../gossip/maps/api/open-maps.ts";
+import { HearsayNode } from "../../../node/node.ts";
+import { resolveNodeOptions } from "../../../node/options/resolve-options.ts";
 
 test("a held map gives way to a new one when only spares remain besides it", async () => {
-  const cluster = new VirtualCluster();
+  const cluster = new VirtualCluster({
+    makeNode: (given, ports) =>
+      new HearsayNode(resolveNodeOptions(given), { ...ports, heapBytes: () => 4 << 20 }),
+  });
   const keeper = await cluster.launch({ name: "keeper", maps: { holdAll: true } });
-  for (let i = 2; i < MAX_MAPS; i++) keeper.map(`own ${i}`);
+  const { limit = 0 } = keeper.stats().capacities?.find(({ kind }) => kind === "maps") ?? {};
+  for (let i = 2; i < limit; i++) keeper.map(`own ${i}`);
   const a = await cluster.launch({ name: "a", seeds: ["keeper"] });
   const held = () => keeper.maps().flatMap(({ name }) => (name.startsWith("own") ? [] : name));
   await cluster.run(async () => {

@@ -49,5 +49,5 @@ export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions, MergedDelta } from "./map-store.ts";
 export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES } from "./map-events.ts";
-export { bytesOfMaps, mapsWithin } from "./map-budget.ts";
+export { bytesOfMaps, mapsWithin, MAX_MAPS } from "./map-budget.ts";
 export type { ByteLimits } from "./map-budget.ts";

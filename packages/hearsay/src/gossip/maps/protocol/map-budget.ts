@@ -45,6 +45,12 @@ const MAP_BYTES = 20 << 10;
  */
 const FREE_MAPS = 8;
 
+/**
+ * The maximum number of maps, sets and counters that are open on a `createNode`. Opening more is
+ * refused with `ERR_QUEUE_FULL`. Their fixed overhead takes 320 MiB.
+ */
+export const MAX_MAPS = 16_384;
+
 /** The overhead in bytes that this number of maps counts against `maxBytes`. */
 export function bytesOfMaps(count: number, freeMaps: number = FREE_MAPS): number {
   return MAP_BYTES * Math.max(0, count - freeMaps);

@@ -21,7 +21,7 @@ import { mapClocksOf } from "../../maps/api/map-clocks.ts";
 import { MapReports } from "../../maps/api/map-reports.ts";
 import { MapWrites } from "../../maps/api/map-writes.ts";
 import type { ReplicatedMap } from "../../maps/api/map.ts";
-import { mapLimit, mapLimitAdvice, OpenMaps } from "../../maps/api/open-maps.ts";
+import { mapLimit, mapLimitAdvice, MAX_GOSSIP_MAPS, OpenMaps } from "../../maps/api/open-maps.ts";
 import { NodeMapHost } from "../../maps/protocol/index.ts";
 import type { MapEvent, MapsConfig } from "../../maps/protocol/index.ts";
 import { checkGossipMapOptions } from "./gossip-map-options.ts";
@@ -80,7 +80,8 @@ export class GossipMaps {
         create: (name) => new RelayBackend(name, { host, writes, command: this.#command }),
       },
       limits: resolveCrdtLimits(config.limits),
-      maxMaps: mapLimit(config),
+      maxMaps: mapLimit(config, MAX_GOSSIP_MAPS),
+      maxMapsOfAnyHeap: MAX_GOSSIP_MAPS,
       ready: noop,
       undecodable: (map, key, cause) => {
         this.undecodable++;
@@ -113,7 +114,7 @@ export class GossipMaps {
     const stores = this.#node?.maps?.stores ?? [];
     const replicas = stores.map((store) => ({ shared: store, backend: { store } }));
     const limits = { ...config, maxEntries: resolveCrdtLimits(config.limits).maxEntries };
-    const count = { kind: "maps", used: stores.length, limit: mapLimit(config) };
+    const count = { kind: "maps", used: stores.length, limit: mapLimit(config, MAX_GOSSIP_MAPS) };
     return [count, ...mapCapacities(replicas, limits, undefined)];
   }
 
@@ -142,7 +143,7 @@ export class GossipMaps {
         if (this.#stopClock === undefined) this.#tick();
         return;
       case "mapSkipped": {
-        const error = tooManyMaps(event.map, mapLimit(this.#dependencies.config));
+        const error = tooManyMaps(event.map, mapLimit(this.#dependencies.config, MAX_GOSSIP_MAPS));
         this.#open.storeOpened(event.map, error);
         return this.#warn("maps", error);
       }
@@ -223,7 +224,7 @@ export class GossipMaps {
       const message = `maps need the channel letter "n", which one of this node's tenants (${this.#node.ownTenants.join(", ")}) uses. Remove that tenant, or use createNode`;
       throw new HearsayError("ERR_OPTION", message, { option: "tenants" });
     }
-    const limit = mapLimit(config);
+    const limit = mapLimit(config, MAX_GOSSIP_MAPS);
     if (maps.stores.length >= limit) throw calls.refused(tooManyMaps(name, limit));
   }
 
@@ -235,6 +236,6 @@ export class GossipMaps {
 }
 
 function tooManyMaps(name: string, limit: number): HearsayError {
-  const message = `this node has no room for map ${JSON.stringify(name)}, because it already holds ${limit} maps of the cluster. Use prefixes of keys instead of many maps${mapLimitAdvice(limit)}`;
+  const message = `this node has no room for map ${JSON.stringify(name)}, because it already holds ${limit} maps of the cluster. Use prefixes of keys instead of many maps${mapLimitAdvice(limit, MAX_GOSSIP_MAPS)}`;
   return new HearsayError("ERR_QUEUE_FULL", message);
 }
