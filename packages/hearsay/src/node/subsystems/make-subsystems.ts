@@ -193,6 +193,7 @@ function makeMaps(
   return new Maps({
     calls: host.calls,
     options: withinHeap(options, ports.heapBytes),
+    heapUsers: options.config.maxBytes === undefined ? ports.heapUsers : undefined,
     host: mapHost,
     backends: (shared) =>
       new MapBackends({

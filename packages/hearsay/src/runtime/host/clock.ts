@@ -217,6 +217,12 @@ export interface Ports {
    * @default 2 GiB
    */
   readonly heapBytes?: () => number;
+  /**
+   * The nodes that use the same heap, and share the default of `maps.maxBytes`.
+   * @default the node has the heap to itself
+   * @internal
+   */
+  readonly heapUsers?: Set<HeapUser>;
   /** The cipher. Encryption needs both `aead` and `nonces`. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
@@ -247,4 +253,11 @@ export interface Ports {
      */
     readonly watch?: (closeTimeoutMs: number, report: (error: HearsayError) => void) => () => void;
   };
+}
+
+/** The memory that a node has announced to the other nodes on its heap. @internal */
+export interface HeapUser {
+  readonly bytes: number;
+  readonly spareBytes: number;
+  othersChanged(): void;
 }

@@ -4,7 +4,11 @@
  */
 import v8 from "node:v8";
 import workers from "node:worker_threads";
+import type { HeapUser } from "../host/clock.ts";
 import { VARIABLES } from "./probes.ts";
+
+/** Each thread has its own heap, and its own instance of this module. */
+export const HEAP_USERS: Set<HeapUser> = new Set();
 
 const MIB = 1 << 20;
 const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;

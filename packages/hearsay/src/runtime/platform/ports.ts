@@ -10,7 +10,7 @@ import { nodeAead, CountingNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
 import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
-import { heapBytes } from "./heap.ts";
+import { HEAP_USERS, heapBytes } from "./heap.ts";
 import { hostProcess } from "./host-process.ts";
 import { hostNetworks, ownHosts } from "./networks.ts";
 import { checkedNoise } from "./noise.ts";
@@ -57,5 +57,6 @@ export function socketPorts(): Ports {
     onExit: beforeProcessExit,
     crc32: (bytes) => zlib.crc32(bytes),
     heapBytes,
+    heapUsers: HEAP_USERS,
   };
 }

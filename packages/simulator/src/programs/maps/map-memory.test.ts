@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { GossipNode } from "../../../../hearsay/src/gossip/node/api/gossip.ts";
 import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { resolveNodeOptions } from "../../../../hearsay/src/node/options/resolve-options.ts";
+import type { HeapUser } from "../../../../hearsay/src/runtime/host/clock.ts";
 import type { Capacity } from "../../../../hearsay/src/runtime/subsystem/capacity.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -126,6 +127,31 @@ describe.for(["createNode", "createGossip"] as const)("%s", (kind) => {
         for (let i = 0; i < 140; i++) await map().set(`k${i}`, "x".repeat(60_000));
       };
       await expect(fill()).rejects.toMatchObject({ code: "ERR_QUEUE_FULL" });
+    });
+  });
+
+  test("the nodes of a process share a quarter of the heap", async () => {
+    const heapUsers = new Set<HeapUser>();
+    const cluster = new VirtualCluster({
+      seed: 1,
+      makeNode(given, ports) {
+        const shared = { ...ports, heapBytes: () => 800_000, heapUsers };
+        if (kind === "createNode") return new HearsayNode(resolveNodeOptions(given), shared);
+        // The test uses only methods that both kinds of node have.
+        return new GossipNode({ name: given.name as string }, shared) as never;
+      },
+    });
+    await cluster.run(async () => {
+      const [a, b] = [await cluster.launch({ name: "a" }), await cluster.launch({ name: "b" })];
+      const write = (node: HearsayNode, key: string) => node.map("m").set(key, "x".repeat(60_000));
+      for (const key of ["1", "2"]) await write(a, key);
+      await write(b, "1");
+      await expect(write(b, "2")).rejects.toThrow("all nodes of the process together");
+      await expect(write(a, "3")).rejects.toMatchObject({ code: "ERR_QUEUE_FULL" });
+      await a.map("m").delete("1");
+      await write(b, "2");
+      await a.close();
+      await write(b, "3");
     });
   });
 

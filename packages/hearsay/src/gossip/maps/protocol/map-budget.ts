@@ -73,6 +73,8 @@ export class MapMemory {
    * @internal
    */
   keptExpiries = 0;
+  /** The bytes that other nodes on the same heap use of the same limit. @internal */
+  otherNodes = 0;
   /** The number of open maps. */
   maps = 0;
   /** See `ByteLimits`. @internal */
@@ -86,6 +88,11 @@ export class MapMemory {
 
   /** The bytes that count against the limit for local writes. @internal */
   get live(): number {
+    return this.own + this.otherNodes;
+  }
+
+  /** The part of `live` that belongs to this node. @internal */
+  get own(): number {
     return this.values + bytesOfMaps(this.maps, this.freeMaps);
   }
 
@@ -175,6 +182,17 @@ export class MapBudget {
     this.#accounts[0] = account;
     this.#node = account.memory;
     this.isSpare = isSpare;
+  }
+
+  /** @internal */
+  get nodeMemory(): MapMemory {
+    return this.#program.memory;
+  }
+
+  /** @internal */
+  setOtherNodes(bytes: number, spareBytes: number): void {
+    this.nodeMemory.otherNodes = bytes;
+    this.nodeMemory.spares.otherNodes = spareBytes;
   }
 
   /** The bytes that the values and tombstones use. */

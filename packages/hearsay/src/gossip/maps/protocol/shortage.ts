@@ -14,6 +14,6 @@ export interface Shortage {
 /** Returns advice on what the application can do about a limit that it has reached. */
 export function adviceFor({ option }: Pick<Shortage, "option">): string {
   return option === "maps.maxBytes"
-    ? "Delete keys, use fewer maps, or raise maps.maxBytes; its default is a quarter of the heap (--max-old-space-size). To keep one map from filling it, set maps.maxMapBytes"
+    ? "Delete keys, use fewer maps, or raise maps.maxBytes; its default is a quarter of the heap (--max-old-space-size), for all nodes of the process together. To keep one map from filling it, set maps.maxMapBytes"
     : "Delete keys, or raise maps.maxMapBytes";
 }

@@ -21,6 +21,7 @@ import { mapClocksOf } from "../../maps/api/map-clocks.ts";
 import { MapReports } from "../../maps/api/map-reports.ts";
 import { MapWrites } from "../../maps/api/map-writes.ts";
 import type { ReplicatedMap } from "../../maps/api/map.ts";
+import { HeapShare } from "../../maps/api/heap-share.ts";
 import { mapLimit, mapLimitAdvice, MAX_GOSSIP_MAPS, OpenMaps } from "../../maps/api/open-maps.ts";
 import { NodeMapHost } from "../../maps/protocol/index.ts";
 import type { MapEvent, MapsConfig } from "../../maps/protocol/index.ts";
@@ -33,6 +34,8 @@ interface GossipMapsDependencies {
   readonly config: MapsConfig;
   readonly maxFrameBytes: number;
   readonly ports: Ports;
+  /** The nodes with which this node shares `maxBytes`. */
+  readonly heapUsers?: Ports["heapUsers"];
   readonly calls: Calls;
   readonly troubles: Troubles;
   /** @throws HearsayError `ERR_STATE` */
@@ -54,13 +57,15 @@ export class GossipMaps {
   readonly #host: NodeMapHost;
   readonly #writes: MapWrites;
   readonly #open: OpenMaps;
+  readonly #heap: HeapShare | undefined;
   #node: RunningGossip | undefined;
   #stopClock: (() => void) | undefined;
 
   constructor(dependencies: GossipMapsDependencies) {
-    const { config, calls, troubles } = dependencies;
+    const { config, calls, troubles, heapUsers } = dependencies;
     this.#dependencies = dependencies;
     const host = (this.#host = this.#makeHost());
+    this.#heap = heapUsers && new HeapShare(heapUsers, host, config.maxBytes);
     // Confirmations are sent on links, so a confirmation for an earlier process cannot arrive.
     const writes = (this.#writes = new MapWrites(host, 0));
     const trouble = (error: HearsayError): void => this.#warn(error.message, error);
@@ -132,6 +137,7 @@ export class GossipMaps {
   }
 
   deliver({ event }: MapRelayEvent): void {
+    if (event.type === "mapChanged" || event.type === "storeOpened") this.#heap?.review();
     switch (event.type) {
       case "mutated":
         return this.#commands.resolve(event.id, undefined);
@@ -172,6 +178,7 @@ export class GossipMaps {
   close(error: Error): void {
     this.#node = undefined;
     this.#stopClock?.();
+    this.#heap?.close();
     this.#open.close(error);
     this.#commands.rejectAll(error);
     this.#handedOver.reject(error);

@@ -164,6 +164,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#aggregates = new GossipAggregates(this.#calls, this.#troubles);
     this.#maps = new GossipMaps({
       config: configs.maps,
+      heapUsers: this.#options.maps?.maxBytes === undefined ? ports.heapUsers : undefined,
       maxFrameBytes: configs.composition.maxFrameBytes,
       ports,
       calls: this.#calls,
