@@ -27,7 +27,7 @@ export class HeapShare implements HeapUser {
   #isOutdated = true;
   #isClosed = false;
 
-  constructor(users: Set<HeapUser>, host: NodeMapHost, maxBytes = Infinity) {
+  constructor(users: Set<HeapUser>, host: NodeMapHost, maxBytes: number = Infinity) {
     this.#users = users;
     this.#host = host;
     this.#stepBytes = STEP * maxBytes;
