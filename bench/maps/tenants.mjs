@@ -64,6 +64,8 @@ async function lead(args) {
     });
     await phase("settling", () => sleep(1000 * settle));
     const idle = await phase("idle", () => sleep(1000 * seconds));
+    const idlePercent = Math.max(...idle.map(({ cpuMs }) => cpuMs / (10 * seconds)));
+    console.log(`Idle, % of a core: ${idlePercent.toFixed(2)}`);
     await phase("deployment", async () => {
       for (let i = 0; i < INSTANCES; i++) {
         await start();
@@ -76,10 +78,8 @@ async function lead(args) {
       ({ lost } = await running[0].ask({ type: "read", ids }));
     });
     table([`${tenants} tenants`, "time, s", "CPU, s", "CPU per tenant, ms"], rows);
-    const idlePercent = Math.max(...idle.map(({ cpuMs }) => cpuMs / (10 * seconds)));
     const closeMs = Math.max(...closed.map(({ ms }) => ms));
     const troubles = [...new Set([...closed, ...last].flatMap(({ codes }) => codes))];
-    console.log(`Idle, % of a core: ${idlePercent.toFixed(2)}`);
     console.log(`close(), ms: ${closed.map(({ ms }) => ms.toFixed(0)).join(", ")}`);
     console.log(`Its CPU time, ms: ${closed.map((one) => one.closeCpuMs.toFixed(0)).join(", ")}`);
     console.log(`Tenants that lost data: ${lost}. Reports: ${troubles.join(", ") || "none"}`);
