@@ -94,6 +94,10 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
   "GET /v1/maps/{map}/export": [{}, { path: "/v1/maps/small/export" }],
   "POST /v1/maps/{map}/import": [{ body: { key: "k0", value: DENSE } }],
   "POST /v1/counters/{counter}": [{ body: {} }],
+  // Later routes still need the large map and set.
+  "DELETE /v1/maps/{map}": [{ path: "/v1/maps/old-map" }],
+  "DELETE /v1/sets/{set}": [{ path: "/v1/sets/old-set" }],
+  "DELETE /v1/counters/{counter}": [{ path: "/v1/counters/old-counter" }],
   "PUT /v1/state/keys/{key}": [{ body: DENSE }],
   "POST /v1/topics/{topic}": [{ body: "x".repeat(1_000_000) }],
   "PUT /v1/tags": [{ body: { tags: { role: "web" } } }],

@@ -90,6 +90,8 @@ export const mapChangeSchema = z.discriminatedUnion("type", [
 
 export type MapChangeJson = z.output<typeof mapChangeSchema>;
 
+export const destroyedSchema = z.object({ name: z.string() });
+
 export const counterSchema = z.object({ counter: z.string(), value: z.number() });
 
 export const countedSchema = z.object({ ...counterSchema.shape, unconfirmed: unconfirmedSchema });

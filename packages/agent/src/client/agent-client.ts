@@ -13,6 +13,7 @@ import {
   addedSchema,
   countedSchema,
   counterSchema,
+  destroyedSchema,
   elementSchema,
   entriesSchema,
   mapsSchema,
@@ -221,6 +222,16 @@ export class AgentClient extends AgentConnection {
   mapChanges(map: string, stop: AbortSignal, conflict?: string): Promise<AgentAnswer> {
     const path = `/v1/maps/${segment(map)}/changes${queryText({ conflict })}`;
     return this.follow(path, stop);
+  }
+
+  /** Removes a map, set or counter from the whole cluster. */
+  destroy(
+    kind: "map" | "set" | "counter",
+    name: string,
+    conflict?: string,
+  ): Promise<z.output<typeof destroyedSchema>> {
+    const path = `/v1/${kind}s/${segment(name)}${queryText({ conflict })}`;
+    return this.call("DELETE", path, destroyedSchema);
   }
 
   counter(counter: string): Promise<z.output<typeof counterSchema>> {

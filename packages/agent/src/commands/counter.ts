@@ -8,6 +8,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf, copiesText } from "./copies.ts";
+import { destroyCommand } from "./destroy.ts";
 
 export const addCounter: AddCommand = (program, context) => {
   const counter = program.command("counter").description("read and change shared counters");
@@ -40,6 +41,8 @@ export const addCounter: AddCommand = (program, context) => {
       const warning = printable(`hearsay: added${copiesText({ ...result, copies })}`);
       context.terminal.stderr.write(`${warning}\n`);
     });
+
+  destroyCommand(counter, context, "counter");
 };
 
 /** @throws UsageError */

@@ -306,6 +306,24 @@ describe("hearsay kv", () => {
   });
 });
 
+it.each([
+  ["kv", ["set", "k", "1"], "list", () => nodes[1]!.map("old kv").size],
+  ["set", ["add", "k"], "list", () => nodes[1]!.set("old set").size],
+  ["counter", ["add", "1"], "get", () => nodes[1]!.counter("old counter").value],
+] as const)(
+  "hearsay %s destroy empties the name on every agent",
+  async (kind, write, read, count) => {
+    const [name, [verb, ...rest]] = [`old ${kind}`, write];
+    await command(0, kind, verb, name, ...rest, "--copies", "1");
+    expect(count()).toBe(1);
+    expect(await command(0, kind, "destroy", name)).toEqual(said(`${name} is destroyed\n`));
+    expect(count()).toBe(0);
+    expect((await command(0, kind, read, name)).status).toBe(0);
+    await command(0, kind, verb, name, ...rest, "--copies", "1");
+    expect(count()).toBe(1);
+  },
+);
+
 it("hearsay counter add names a replica that has not confirmed the addition", async () => {
   const add = (...flags: string[]) =>
     command(0, "counter", "add", "confirmed", "--copies", "all", ...flags);

@@ -10,6 +10,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { clientCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf, copiesText, TTL, ttlOf } from "./copies.ts";
+import { destroyCommand } from "./destroy.ts";
 import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 import { valueOf } from "./value.ts";
 
@@ -32,6 +33,7 @@ const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "DURABLE", "AL
 export const addKv: AddCommand = (program, context) => {
   const kv = program.command("kv").description("read and write shared maps");
   for (const add of [addGet, addWrites, addLists, addOpen, addBackups]) add(kv, context);
+  destroyCommand(kv, context, "map").addOption(CONFLICT);
 };
 
 const addGet: AddCommand = (kv, context) => {

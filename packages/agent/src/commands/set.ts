@@ -7,6 +7,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf, copiesText, TTL, ttlOf } from "./copies.ts";
+import { destroyCommand } from "./destroy.ts";
 import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 
 export const addSet: AddCommand = (program, context) => {
@@ -47,4 +48,6 @@ export const addSet: AddCommand = (program, context) => {
         });
       });
   }
+
+  destroyCommand(set, context, "set");
 };

@@ -100,6 +100,23 @@ export class Distances {
     if (distance !== REMOVED && statuses.size < STATUS_ENTRIES) statuses.set(store, status);
   }
 
+  /** Whether a neighbour's replica waits for a copy. */
+  isAwaited(store: string): boolean {
+    for (const statuses of this.ofNeighbours.values()) {
+      const distance = statuses.get(store)?.distance ?? READY;
+      if (distance !== READY && distance < HORIZON) return true;
+    }
+    return false;
+  }
+
+  /** Announces a removal immediately, so that it cannot cancel a later answer about the store. */
+  withdraw(store: string, { effects }: RelayContext): void {
+    this.own.delete(store);
+    const replicas = [absent(store, REMOVED)];
+    for (const peer of this.ofNeighbours.keys())
+      effects.sendLinked(peer, { type: "status", replicas });
+  }
+
   /** Sends all neighbours the statuses that have changed since the last call. */
   announce(all: Iterable<AnnouncedReplica>, step: CountStep, { effects }: RelayContext): void {
     const replicas: ReplicaStatus[] = [];
@@ -109,9 +126,12 @@ export class Distances {
       const distance = search.isActive ? this.next(replica, step) : READY;
       const hasSource = leadsToRows(replica);
       const isLarge = budget.bytes > LARGE_MAP_BYTES || undefined;
-      const status = { store, distance, hasSource, isPartial: search.gap !== undefined, isLarge };
+      const isSpent = (distance === READY && hasSource && replica.store.isEmpty) || undefined;
+      const isPartial = search.gap !== undefined;
+      const status = { store, distance, hasSource, isPartial, isLarge, isSpent };
       const last = this.own.get(store);
-      if (last?.distance !== distance || last.hasSource !== hasSource) replicas.push(status);
+      if (last?.distance !== distance || last.hasSource !== hasSource || last.isSpent !== isSpent)
+        replicas.push(status);
       this.own.set(store, status);
       removed.delete(store);
     }

@@ -47,6 +47,8 @@ export interface ReplicaStatus {
   readonly isPartial: boolean;
   /** Whether the map is large enough that waiting for a source in the same zone pays off. */
   readonly isLarge?: boolean | undefined;
+  /** Whether the replica is ready, and all its rows are tombstones. */
+  readonly isSpent?: boolean | undefined;
 }
 
 export const READY = 0;
@@ -105,6 +107,7 @@ const REPLICA_STATUS = record<ReplicaStatus>(
     hasSource: bool(),
     isPartial: bool(),
     isLarge: optional(bool()),
+    isSpent: optional(bool()),
   },
   1,
 );

@@ -4,6 +4,7 @@
  *     GET /v1/maps                the open maps, including sets and counters
  *     GET /v1/maps/:map           the sorted entries; ?prefix= filters, ?limit= and ?after= page
  *     PUT /v1/maps/:map           opens the map; with ?policy=, this agent votes on its updates
+ *     DELETE /v1/maps/:map        destroys the map
  *     GET /v1/maps/:map/changes   the current entries, then each change; ?prefix= filters
  *
  * A write opens a map that is not open yet, as last-writer-wins unless the request has
@@ -13,7 +14,12 @@
  */
 import { checkStoreName, kindOf } from "hearsay/internal";
 import * as z from "zod";
-import { entriesSchema, mapChangeSchema, mapsSchema } from "../../../answers/maps.ts";
+import {
+  destroyedSchema,
+  entriesSchema,
+  mapChangeSchema,
+  mapsSchema,
+} from "../../../answers/maps.ts";
 import type { MapJson } from "../../../answers/maps.ts";
 import { EventStream } from "../../server/event-stream.ts";
 import { pageQuery } from "./key-pages.ts";
@@ -74,6 +80,22 @@ export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[
       query: { ...kindQuery, ...policyQuery },
       handle: ({ params: { map }, query: { conflict, policy } }) => {
         return { map: mapOf(node, map, conflict, policy).name };
+      },
+    }),
+    actionRoute({
+      method: "DELETE",
+      path: "/v1/maps/{map}",
+      operation: "destroyMap",
+      role: "app",
+      summary: "remove a map from the whole cluster; its name can be used again",
+      answer: destroyedSchema,
+      errors: [...OPEN_ERRORS, "ERR_STATE", "ERR_TIMEOUT", "ERR_DATABASE", "ERR_MESSAGE_TOO_LARGE"],
+      query: kindQuery,
+      handle: async ({ params: { map }, query: { conflict } }) => {
+        // Open even an unknown map, because an unreachable member or the database may have it.
+        const open = (await readyMap(node, map, conflict)) ?? mapOf(node, map, conflict);
+        await open.destroy();
+        return { name: map };
       },
     }),
     eventsRoute({

@@ -3,6 +3,8 @@
  *
  *     GET    /v1/counters/:counter             the counter's value
  *     POST   /v1/counters/:counter             adds {"amount": 5}; ?copies=1 waits for a replica
+ *     DELETE /v1/counters/:counter             destroys the counter
+ *     DELETE /v1/sets/:set                     destroys the set
  *     GET    /v1/sets/:set                     the sorted elements; ?prefix=, ?limit=, ?after=
  *     PUT    /v1/sets/:set/elements/:element   adds an element; ?copies= as above;
  *                                              ?ttlMs= makes the element expire
@@ -13,7 +15,13 @@
  * @module
  */
 import type { HearsayNode } from "hearsay";
-import { countedSchema, counterSchema, elementSchema, setSchema } from "../../../answers/maps.ts";
+import {
+  countedSchema,
+  counterSchema,
+  destroyedSchema,
+  elementSchema,
+  setSchema,
+} from "../../../answers/maps.ts";
 import { KeyPage, pageQuery } from "./key-pages.ts";
 import { amountSchema, outcomeOf } from "./map-json.ts";
 import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-queries.ts";
@@ -56,6 +64,32 @@ export function setRoutes(node: SetNode): readonly Route[] {
         const open = node.counter(counter);
         const outcome = await outcomeOf(open.add(amount, { copies }));
         return { counter, value: open.value, ...outcome };
+      },
+    }),
+    actionRoute({
+      method: "DELETE",
+      path: "/v1/counters/{counter}",
+      operation: "destroyCounter",
+      role: "app",
+      summary: "remove a counter from the whole cluster; its name can be used again",
+      answer: destroyedSchema,
+      errors: [...OPEN_ERRORS, "ERR_STATE", "ERR_TIMEOUT"],
+      handle: async ({ params: { counter } }) => {
+        await node.counter(counter).destroy();
+        return { name: counter };
+      },
+    }),
+    actionRoute({
+      method: "DELETE",
+      path: "/v1/sets/{set}",
+      operation: "destroySet",
+      role: "app",
+      summary: "remove a set from the whole cluster; its name can be used again",
+      answer: destroyedSchema,
+      errors: [...OPEN_ERRORS, "ERR_STATE", "ERR_TIMEOUT"],
+      handle: async ({ params: { set } }) => {
+        await node.set(set).destroy();
+        return { name: set };
       },
     }),
     readingRoute({

@@ -18,12 +18,7 @@ import {
   SECOND_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import type {
-  HostedMap,
-  HostedMaps,
-  MapStore,
-  NodeMapHost,
-} from "../../../gossip/maps/protocol/index.ts";
+import type { HostedMap, HostedMaps, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import type { ResolvedMaps } from "../../../gossip/maps/api/map-options.ts";
 import type { Snapshots } from "./snapshots.ts";
 
@@ -97,7 +92,7 @@ export class HeldMaps {
     const isIdle = host.otherReplicas(store) === "idle";
     // A map that no program uses evicts no other map, because the two would take turns forever.
     if (isIdle && (this.#removed.has(store) || isFull())) return this.#retrySoon();
-    if (!this.freeCapacity()) return this.#retrySoon();
+    if (!this.freeCapacity("unused")) return this.#retrySoon();
     // Declare the replica idle from the start, so that a new member does not restart the idle
     // timers of the other members.
     if (isIdle) this.#setIdle(store, true);
@@ -125,13 +120,22 @@ export class HeldMaps {
   }
 
   /**
-   * If the node is full, evicts the held map whose other replicas have been silent the longest.
-   * Returns whether one more map can be opened.
+   * If the node is full, evicts a map that has only tombstones, or else the held map whose other
+   * replicas have been silent the longest. Returns whether one more map can be opened.
+   * @param spent which maps of tombstones give way. For another member's map, only those that no
+   *   member uses do, because this node would immediately open the others again.
    */
-  freeCapacity(): boolean {
+  freeCapacity(spent: "all" | "unused" = "all"): boolean {
     const { host, hosted, isFull, drop } = this.#dependencies;
     if (!isFull()) return true;
     if (this.#isStopped) return false;
+    const map = hosted.all.find(
+      (one) => this.#isSpent(one) && (spent === "all" || host.otherReplicas(one.store) !== "used"),
+    );
+    if (map !== undefined) {
+      this.#remove(map.store);
+      return true;
+    }
     let oldest: string | undefined;
     let longestMs = 0;
     for (const { store, state } of hosted.all) {
@@ -178,32 +182,49 @@ export class HeldMaps {
   }
 
   #sweepLater(): void {
-    const { host, hosted, options, drop } = this.#dependencies;
+    const { host, hosted, options } = this.#dependencies;
     const ms = Math.min(Math.max(options.config.forgetAfterMs / SWEEPS, SECOND_MS), MINUTE_MS);
     this.#cancelSweep = host.after(ms, () => {
       this.#sweepLater();
       let removals = 0;
       for (const map of hosted.all) {
-        if (!this.#review(map) || removals++ >= REMOVALS_PER_SWEEP) continue;
-        const { store } = map;
-        if (options.holdAll) this.#removed.add(store);
-        // Withdraw the `idle` declaration only after closing the store. Otherwise, other members
-        // would briefly see the replica as being in use.
-        this.#idle.delete(store);
-        drop(store, host.snapshots?.isNeeded(store) === true);
-        host.declareIdle(store, false);
+        if (this.#review(map) && removals++ < REMOVALS_PER_SWEEP) this.#remove(map.store);
       }
     });
   }
 
-  /** Updates a replica's `idle` declaration, and returns whether the replica is abandoned. */
-  #review({ store: name, state }: HostedMap): boolean {
+  #remove(store: string): void {
+    const { host, options, drop } = this.#dependencies;
+    if (options.holdAll) this.#removed.add(store);
+    // Withdraw the `idle` declaration only after closing the store. Otherwise, other members would
+    // briefly see the replica as being in use.
+    this.#idle.delete(store);
+    drop(store, host.snapshots?.isNeeded(store) === true);
+    host.declareIdle(store, false);
+  }
+
+  /** Whether a replica has no values, and nothing on this node depends on it. */
+  #isUnused({ store, state: { reference } }: HostedMap): boolean {
     const { host, options, isPinned } = this.#dependencies;
-    const store = host.store(name);
-    const { reference, phase, snapshot } = state;
     const mayClose =
       reference === "holdAll" || (reference === "program" && options.closeUnused === true);
-    this.#setIdle(name, mayClose && store !== undefined && isEmpty(store) && !isPinned(name));
+    return mayClose && host.store(store)?.isEmpty === true && !isPinned(store);
+  }
+
+  /** Whether an unused replica is complete, and has tombstones. */
+  #isSpent(map: HostedMap): boolean {
+    const rows = this.#dependencies.host.store(map.store)?.index.tree.size ?? 0;
+    const { use, phase } = map.state;
+    return rows > 0 && use === "referenced" && phase === "ready" && this.#isUnused(map);
+  }
+
+  /** Updates a replica's `idle` declaration, and returns whether the replica is abandoned. */
+  #review(map: HostedMap): boolean {
+    const { store: name, state } = map;
+    const { host, options } = this.#dependencies;
+    const store = host.store(name);
+    const { phase, snapshot } = state;
+    this.#setIdle(name, this.#isUnused(map));
     const idle = this.#idle.get(name);
     if (idle === undefined || store === undefined) return false;
     const isComplete = phase === "ready" && snapshot === "read" && !store.isLoading;
@@ -220,9 +241,4 @@ export class HeldMaps {
     else this.#idle.delete(store);
     this.#dependencies.host.declareIdle(store, isIdle);
   }
-}
-
-/** A counter has no keys, and is empty only if no node has added to it. */
-export function isEmpty(store: MapStore): boolean {
-  return (store.kind.label === "counter" ? store.index.tree.size : store.size) === 0;
 }

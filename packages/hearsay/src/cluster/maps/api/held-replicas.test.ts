@@ -33,7 +33,7 @@ function setUp() {
 
 function replicaOf(store: string, ownState: object, ownContents: object) {
   const state = { reference: "holdAll", phase: "ready", snapshot: "read", ...ownState };
-  const contents = { size: 0, changes: 0, kind: { label: "set" }, ...ownContents };
+  const contents = { isEmpty: true, changes: 0, index: { tree: { size: 0 } }, ...ownContents };
   return { store, state, contents, acquire: (reference: string) => (state.reference = reference) };
 }
 
@@ -61,8 +61,7 @@ test.for([
   ["still searches", { phase: "searching" }, {}],
   ["cannot read its snapshot", { snapshot: "unreadable" }, {}],
   ["still loads", {}, { isLoading: true }],
-  ["has a key", {}, { size: 1 }],
-  ["has counted", {}, { kind: { label: "counter" }, index: { tree: { size: 1 } } }],
+  ["has values", {}, { isEmpty: false }],
 ] as const)("a replica that %s is never removed", async ([, state, contents]) => {
   const { clock, held, add, drop } = setUp();
   add("m", state, contents);
@@ -103,6 +102,20 @@ test.for(["here", "elsewhere"])(
     expect(host.declareIdle).toHaveBeenLastCalledWith("m", where === "here");
   },
 );
+
+test("for another member's map, a map of tombstones gives way only if no member uses it", () => {
+  const { held, host, add, drop, isFull, open } = setUp();
+  add("spent", { use: "referenced" }, { heardAt: 1, index: { tree: { size: 1 } } });
+  isFull.mockReturnValue(true);
+  host.otherReplicas.mockReturnValue("used");
+  held.hold("m", open);
+  host.otherReplicas.mockReturnValue("idle");
+  held.hold("m", open);
+  expect(drop).not.toHaveBeenCalled();
+  host.otherReplicas.mockImplementation((name) => (name === "m" ? "used" : "idle"));
+  held.hold("m", open);
+  expect([drop.mock.calls, open.mock.calls.length]).toEqual([[["spent", false]], 1]);
+});
 
 test("a full node evicts the held replicas that were silent longest, and keeps their snapshots", async () => {
   const { clock, held, add, drop, isFull } = setUp();

@@ -111,7 +111,7 @@ export class DatabaseBackend implements MapBackend {
   }
 
   write(asked: AskedWrite, { copies, strict, timeoutMs }: CheckedWriteOptions): PendingWrite {
-    invariant(asked.type !== "add", "a counter cannot be durable");
+    invariant("key" in asked, "a durable map has only writes of keys");
     const { value, ttlMs } = asked.type === "set" ? asked : { value: undefined, ttlMs: undefined };
     return this.#operate(asked.key, { type: "put", value, ttlMs }, timeoutMs).then(
       copies === "all" ? () => this.#confirm(strict === true) : noop,

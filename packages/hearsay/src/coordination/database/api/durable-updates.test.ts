@@ -74,3 +74,17 @@ test("take does not trust a stale cache", () =>
       undefined,
     ]);
   }));
+
+test("destroy() deletes the rows of a durable map, also those that the replica has not received", () =>
+  simulate(async ({ cluster, node, replica }) => {
+    const [a, b] = [await replica("a"), await replica("b")];
+    await a.set("seen", 1);
+    cluster.partition(["a"], ["b"]);
+    await b.set("unseen", 1);
+    await a.destroy();
+    cluster.repair();
+    const again = (await node("c")).map<number>("m", { durable: true });
+    await again.ready();
+    await cluster.sleep("5s");
+    expect([again.size, b.size, await again.add("seen")]).toEqual([0, 0, 1]);
+  }));

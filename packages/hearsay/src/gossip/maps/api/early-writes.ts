@@ -12,7 +12,7 @@ import type { AskedWrite, WritingHost } from "./map-writes.ts";
 /** A smaller correction of the clock repeats no write. */
 const TOLERATED_MS = 1000;
 
-type KeyWrite = Exclude<AskedWrite, { type: "add" }>;
+type KeyWrite = Extract<AskedWrite, { key: string }>;
 
 interface EarlyWrite {
   readonly asked: KeyWrite;
@@ -31,7 +31,7 @@ export class EarlyWrites {
   }
 
   record(asked: AskedWrite, { kind, map }: MapStore): void {
-    if (asked.type === "add") return;
+    if (!("key" in asked)) return;
     // In the other kinds of map, the clock decides only the expiry.
     if (kind.label !== "last-writer-wins" && ttlOf(asked) === undefined)
       return void this.#writes.delete(asked.key);

@@ -492,6 +492,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     this.#form = { encoding, merge };
   }
 
+  /** @internal */
+  protected override earlierCalls(): Promise<void> | undefined {
+    return this.validating;
+  }
+
   protected tell(row: MapRowChange, isLocal: boolean): void {
     const [map, { key }] = [this.name, row];
     void this.#changes.add(this.#decodeAll(row.values), (decoded) => {

@@ -14,6 +14,7 @@ import {
   HearsayError,
   optionError,
   refuseOptions,
+  SECOND_MS,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../protocol/index.ts";
@@ -23,7 +24,7 @@ import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/ev
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { asObject, bufferOf } from "../../../runtime/options/option-helpers.ts";
-import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
+import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type {
   ClearOptions,
   CloseOptions,
@@ -291,6 +292,42 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (this.#ended !== undefined) return;
     this.end(`${JSON.stringify(this.name)} is closed: open it again`);
     await this.ports.close(options);
+  }
+
+  /**
+   * Deletes the data on all nodes, and closes this replica. Writes from before the call stay deleted,
+   * including those of a replica that is unreachable for up to `maps.forgetAfterMs`. Other nodes that
+   * have the name open see it become empty, and any node can use the name again.
+   * @throws HearsayError `ERR_STATE` if the replica or its node is closed; `ERR_DATABASE` if a
+   *   deletion of a durable map does not commit in time, in which case you can repeat the call
+   */
+  destroy(): Promise<void> {
+    const options: unknown = arguments[0];
+    return this.ports.calls.run(async () => {
+      refuseOptions(options);
+      this.checkOpen();
+      await this.earlierCalls();
+      await this.ports.ready({});
+      const everywhere = WRITE_OPTIONS.resolve({ copies: "all" });
+      if (this.#table === undefined) {
+        await this.deleteChosen({});
+        await this.write({ type: "destroy" }, everywhere);
+      } else {
+        this.checkOpen();
+        await this.#removeScanned("", async (key) =>
+          this.write({ type: "delete", key }, everywhere),
+        );
+      }
+      // A counter's marker covers the current second, in which a new replica must not begin a sum.
+      if (this.ports.kind === "counter")
+        await new Promise<void>((resolve) => this.ports.after(SECOND_MS, resolve));
+      await this.closeNow({});
+    });
+  }
+
+  /** @internal Resolves when the calls that wait for a schema have run. */
+  protected earlierCalls(): Promise<void> | undefined {
+    return undefined;
   }
 
   /**

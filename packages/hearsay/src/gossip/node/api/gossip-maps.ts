@@ -232,7 +232,8 @@ export class GossipMaps {
       throw new HearsayError("ERR_OPTION", message, { option: "tenants" });
     }
     const limit = mapLimit(config, MAX_GOSSIP_MAPS);
-    if (maps.stores.length >= limit) throw calls.refused(tooManyMaps(name, limit));
+    if (maps.stores.length >= limit && !maps.canMakeRoom)
+      throw calls.refused(tooManyMaps(name, limit));
   }
 
   #warn(key: string, error: HearsayError): void {

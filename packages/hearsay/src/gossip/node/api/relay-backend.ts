@@ -61,8 +61,9 @@ export class RelayBackend implements MapBackend {
   }
 
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
-    if (options.copies !== "all")
-      return this.#dependencies.writes.write(this.#name, asked, options);
+    const { writes } = this.#dependencies;
+    if (asked.type === "destroy") return writes.write(this.#name, asked, { ...options, copies: 0 });
+    if (options.copies !== "all") return writes.write(this.#name, asked, options);
     throw optionError("copies", "a number, because a gossip node has no member list", "all");
   }
 

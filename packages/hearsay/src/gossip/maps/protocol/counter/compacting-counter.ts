@@ -14,7 +14,7 @@
  * @see docs/protocols/maps.md#counters
  * @module
  */
-import { emptiedRow, PNCounter, sumRow } from "../../../crdt/index.ts";
+import { DotSet, emptiedRow, PNCounter, sumRow } from "../../../crdt/index.ts";
 import type { CrdtOptions, Delta, RefusalReason, Row } from "../../../crdt/index.ts";
 import { OWN_SUMS } from "../map-events.ts";
 import { StartTimes } from "./start-times.ts";
@@ -47,6 +47,12 @@ const RECENT = 16;
  * `MAX_LEAP`. Snapshots and other nodes rely on the value.
  */
 const EMPTYING_STEP = 0x8000_0000;
+
+/**
+ * The name of the emptied sum that marks a destruction. Its sequence number is a time in seconds
+ * since 1970, and all sums that began earlier are destroyed.
+ */
+export const MARKER = "!";
 
 /** The effect of adopting a newer total. */
 export interface Replacement {
@@ -85,14 +91,63 @@ export class CompactingCounter extends PNCounter {
   /** Adds to this replica's open sum, or starts a new sum. @throws HearsayError `ERR_STATE` */
   count(amount: number, nowMs: number): Delta<number> {
     const [own] = this.own.sums;
-    if (own !== undefined && this.#isOpen(own)) return this.addTo(own, amount);
+    const row = own === undefined ? undefined : this.row(own);
+    if (row !== undefined && !isEmptied(row) && this.#isOpen(row.key))
+      return this.addTo(row.key, amount);
     // Even if this node's clock is behind, the new sum must not be final from the start.
     const earliest = Math.max(this.#total.before, this.#startTimes.ofLatest(this.#kept / 8) + 1);
-    const began = Math.max(Math.floor(nowMs / 1000), earliest);
+    const began = Math.max(Math.floor(nowMs / 1000), earliest, this.#destroyedBefore);
     const name = sumName(began, this.replica, own === undefined);
     const delta = this.addTo(name, amount);
     this.own.sums = own === undefined ? [name] : [name, own];
     return delta;
+  }
+
+  /** Whether any sum or total is not 0. */
+  get hasValues(): boolean {
+    for (const { value } of this.rows()) if (value !== 0) return true;
+    return false;
+  }
+
+  /**
+   * Empties all sums, and writes the marker that empties the sums of unreachable nodes. Returns the
+   * marker's delta, and the names of the other rows that have changed.
+   */
+  destroy(nowMs: number): { delta: Delta<number>; changed: string[] } {
+    // A total cannot be emptied, because later totals build on it. A total of 0 replaces it.
+    const whole = this.#totalOf(this.#total.before + 1, this.#total.before + 1);
+    if (this.#total.value !== 0 && whole !== undefined) this.compact(zeroed(whole));
+    const sums = [...this.rows()].filter((row) => !isEmptied(row));
+    for (const row of sums) if (totalNamed(row.key) === undefined) this.#empty(row, nowMs);
+    const number = Math.max(Math.floor(nowMs / 1000), this.#destroyedBefore) + 1;
+    const marker = emptiedRow({ replica: MARKER, number, arrived: nowMs });
+    this.put(marker);
+    const delta = { context: DotSet.of([marker]).toRuns(), rows: [marker], floor: 0 };
+    return { delta, changed: sums.map(({ key }) => key) };
+  }
+
+  /** Empties the destroyed sums after a merge that has changed these rows, and returns `changed`. */
+  emptyDestroyed(changed: readonly string[], nowMs: number): readonly string[] {
+    const before = this.#destroyedBefore;
+    if (before === 0) return changed;
+    const rows = changed.includes(MARKER)
+      ? [...this.rows()]
+      : changed.flatMap((name) => this.rowsAt(name));
+    for (const row of rows) {
+      // Version 0.8 continues a sum after it was emptied, and those additions count.
+      const isOld = row.number < EMPTYING_STEP && (beganAt(row.key) ?? Infinity) < before;
+      if (isOld) this.#empty(row, nowMs);
+    }
+    return changed;
+  }
+
+  get #destroyedBefore(): number {
+    return this.row(MARKER)?.number ?? 0;
+  }
+
+  #empty(row: Row<number>, nowMs: number): void {
+    const emptying = emptyingRow(row, nowMs);
+    if (emptying !== undefined) this.put(emptying);
   }
 
   /**
@@ -127,7 +182,8 @@ export class CompactingCounter extends PNCounter {
     this.put(sumRow(totalName(this.#total), 1, this.#total.value));
     this.tidySeen();
     const isSame = whole?.additions === 0 || compareTotals(whole ?? NO_TOTAL, this.#total) === 0;
-    return { differs: !isSame, hasEndedOwn: wasOpen && !this.#isOpen(own) };
+    const isDestroyed = whole !== undefined && compareTotals(zeroed(whole), this.#total) === 0;
+    return { differs: !isSame && !isDestroyed, hasEndedOwn: wasOpen && !this.#isOpen(own) };
   }
 
   /** Returns the best total among these rows, according to `compareTotals`. */
@@ -176,8 +232,7 @@ export class CompactingCounter extends PNCounter {
 
   override deleteAgain(row: Row<number>, nowMs: number): void {
     if (!this.isCompacted(row.key)) return super.deleteAgain(row, nowMs);
-    const emptying = emptyingRow(row, nowMs);
-    if (emptying !== undefined) this.put(emptying);
+    this.#empty(row, nowMs);
   }
 
   override restore(saved: Delta<number>): void {
@@ -233,6 +288,11 @@ export class CompactingCounter extends PNCounter {
     const value = Number(sum);
     return Number.isSafeInteger(value) ? { before, additions, value } : undefined;
   }
+}
+
+/** Returns the total of 0 that replaces a destroyed total. */
+function zeroed({ before, additions }: Total): Total {
+  return { before, additions: Math.min(additions + 1, Number.MAX_SAFE_INTEGER), value: 0 };
 }
 
 function totalOfRow({ key, number, value }: Row<number>): Total | undefined {

@@ -5,6 +5,7 @@
 import { PackedMap } from "../../../crdt/index.ts";
 import type { Delta, LWWMap } from "../../../crdt/index.ts";
 import { optionError } from "../../../../core/kernel/index.ts";
+import { keyDestruction } from "../destruction.ts";
 import type { MapWrite } from "../map-events.ts";
 import { expiresAt, mapValue } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
@@ -23,6 +24,7 @@ export const LAST_WRITER: MapKind<Uint8Array, LastWriterMap> = {
     if (asked.type === "delete") return map.delete(asked.key, writeMs);
     throw optionError("mutation", "set or delete", asked.type);
   },
+  destruction: keyDestruction(keysOf, ({ value }) => value !== undefined),
   sizeOf: (value) => value?.length ?? 0,
   changes: (map: LastWriterMap, keys: readonly string[]) => {
     return keys.map((key) => ({ key, values: valuesOf(map, key) }));

@@ -24,6 +24,7 @@ import type {
 } from "../../../crdt/index.ts";
 import type { CounterCompaction, CompactedStore } from "../counter/compaction.ts";
 import type { DeletedKeys } from "../../../crdt/index.ts";
+import type { Destruction } from "../destruction.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 
 /** The interface that a store requires of a CRDT. */
@@ -32,6 +33,8 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly refusals: Refusals;
   /** @internal The replica id that this replica uses in the dots of its next writes. */
   writer: string;
+  /** Whether a counter has a sum other than 0. @default the type is not a counter */
+  readonly hasValues?: boolean;
   /** The number of tombstones. */
   readonly tombstones: number;
   /** @internal The highest `order` that was garbage-collected. */
@@ -156,6 +159,7 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   write(crdt: C, asked: MapWrite, writeMs: number, forgottenMs?: number): Delta<V>;
+  readonly destruction: Destruction<C>;
   /** The approximate size of a row's value, in bytes. */
   sizeOf(value: V | undefined): number;
   /** Converts changed keys of the CRDT into the changes that the application sees. */

@@ -5,6 +5,7 @@
 import { ORMap, siblingField } from "../../../crdt/index.ts";
 import type { Delta, Sibling } from "../../../crdt/index.ts";
 import { optionError } from "../../../../core/kernel/index.ts";
+import { keyDestruction } from "../destruction.ts";
 import type { MapWrite } from "../map-events.ts";
 import { expiresAt, mapValue } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
@@ -34,6 +35,10 @@ export const OBSERVED_REMOVE: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = 
     if (asked.type === "delete") return map.delete(asked.key, writeMs, forgottenMs);
     throw optionError("mutation", "set or delete", asked.type);
   },
+  destruction: keyDestruction(
+    (map: ObservedRemoveMap) => map.keys(),
+    ({ value }) => (value as Sibling<Uint8Array>).value !== undefined,
+  ),
   sizeOf: (sibling) => {
     return SEEN_BYTES * (sibling?.after.length ?? 0) + (sibling?.value?.length ?? 0);
   },

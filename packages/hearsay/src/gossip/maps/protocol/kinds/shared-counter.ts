@@ -7,7 +7,7 @@ import { encodeUtf8, int } from "../../../../core/codec/index.ts";
 import { CRDT_DEFAULTS, NO_DELTA } from "../../../crdt/index.ts";
 import type { CrdtLimits, Delta, ValueField } from "../../../crdt/index.ts";
 import { checkInteger, optionError } from "../../../../core/kernel/index.ts";
-import { CompactingCounter } from "../counter/compacting-counter.ts";
+import { CompactingCounter, MARKER } from "../counter/compacting-counter.ts";
 import { CounterCompaction } from "../counter/compaction.ts";
 import { SUM_NAME_BYTES } from "../counter/sum-names.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
@@ -27,6 +27,11 @@ export const SHARED_COUNTER: MapKind<number, CompactingCounter> = {
     const { amount } = asked;
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
     return amount === 0 ? NO_DELTA : counter.addOwn(amount, writeMs);
+  },
+  destruction: {
+    key: MARKER,
+    mark: (counter, nowMs) => counter.destroy(nowMs),
+    sweep: (counter, changed, nowMs) => counter.emptyDestroyed(changed, nowMs),
   },
   sizeOf: () => SUM_BYTES,
   // Watchers get the total, not the sum of each node.
