@@ -124,7 +124,7 @@ export class ShutdownSteps {
     const groups = subsystems.need("groups");
     const { seeds, membership } = this.#node.need();
     const isNeeded = maps?.hasDataInMemory === true || groups.hasDataInMemory;
-    const isReady = (readiness.by ?? "alone") !== "alone" && !groups.isLeaving;
+    const isReady = readiness.by !== undefined && !groups.isLeaving;
     if (isNeeded && isReady && seeds.findSuccessor !== undefined) {
       const known = [...membership.members(), ...membership.gone(this.#context.clock.now())];
       const departed = known.filter(({ state }) => state === "dead" || state === "left");
