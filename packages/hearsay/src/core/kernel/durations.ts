@@ -15,6 +15,12 @@ export const ROUND_TRIP_MS = 250;
 /** A healthy peer answers within this time, even on a new connection. */
 export const RESPONSE_MS: number = 4 * ROUND_TRIP_MS;
 
+/** The interval at which nodes with maps call a seed, which may have restarted. */
+export const MAP_CALL_MS: number = RESPONSE_MS;
+
+/** How long the maps of a new seed wait for such a call. One call may be lost. */
+export const MAP_WAIT_MS: number = 2.5 * MAP_CALL_MS;
+
 /** Gossip reaches every member within this time, and a small cluster detects a crash. */
 export const CONVERGENCE_MS: number = 5 * RESPONSE_MS;
 

@@ -170,6 +170,7 @@ export class Searches {
   /** The stores of which this node has a snapshot. */
   private readonly saved = new LazySet<string>();
   private isListingSaved = false;
+  private isNodeUndecided = false;
   private busyUntil = 0 as Instant;
 
   constructor(parts: AntiEntropyParts) {
@@ -218,6 +219,10 @@ export class Searches {
   listSaved(stores: readonly string[] | undefined): void {
     this.isListingSaved = stores === undefined;
     for (const store of stores ?? []) this.saved.add(store);
+  }
+
+  setUndecided(isUndecided: boolean): void {
+    this.isNodeUndecided = isUndecided;
   }
 
   setSaved(store: string, isSaved: boolean): void {
@@ -576,7 +581,8 @@ export class Searches {
     // node exits in the meantime.
     const unread = Number(this.saved.has(store));
     if (this.#parts.stores.get(store) === undefined) {
-      const state = unread > 0 || this.isListingSaved ? "opening" : "closed";
+      const mayExist = unread > 0 || this.isListingSaved || this.isNodeUndecided;
+      const state = mayExist ? "opening" : "closed";
       return { ...CLOSED, store, state, rows: unread };
     }
     const search = this.#searchOf(store);

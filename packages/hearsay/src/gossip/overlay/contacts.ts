@@ -3,11 +3,20 @@
  *
  * Views forget unreachable peers, so after a long partition neither side would know the other. A
  * node therefore keeps probing its contacts and a few lost peers, without a time limit. A probe
- * also finds the name of a contact that was given by its address alone.
+ * also finds the name of a contact that was given by its address alone. While all contacts are
+ * down, the probes are frequent, because the maps of a restarted seed wait only briefly for them.
  * @see docs/protocols/hyparview.md, Contacts and partitions
  * @module
  */
-import { checkInteger, DAY_MS, earlier, later, NEVER, NO_PEER } from "../../core/kernel/index.ts";
+import {
+  checkInteger,
+  DAY_MS,
+  earlier,
+  later,
+  MAP_CALL_MS,
+  NEVER,
+  NO_PEER,
+} from "../../core/kernel/index.ts";
 import type { Address, Instant, Peers, Rng, TenantEffects } from "../../core/kernel/index.ts";
 import type { ContactMessage, ProbeReply } from "./probes.ts";
 import type { ContactAnswered, ContactReplaced } from "./events.ts";
@@ -130,6 +139,7 @@ export class Contacts {
     const contact = this.contacts.find((one) => one.address === address);
     if (contact !== undefined) {
       contact.unanswered = UNREACHABLE_PROBES;
+      this.retryAt = earlier(this.retryAt, later(now, RETRY_MS));
       return;
     }
     this.forgetLost(address);
@@ -146,6 +156,12 @@ export class Contacts {
     this.#schedule(now);
   }
 
+  /** Called when a peer has closed its link. If the peer is a contact, it may be restarting. */
+  onClosed(address: Address, now: Instant): void {
+    if (this.#rejoinMs > 0 && this.contacts.some((one) => one.address === address))
+      this.retryAt = earlier(this.retryAt, later(now, RETRY_MS));
+  }
+
   /** Stops probing a lost peer. */
   forgetLost(address: Address): void {
     if (this.lost.length > 0) this.lost = this.lost.filter((one) => one.address !== address);
@@ -159,10 +175,15 @@ export class Contacts {
 
   /** Sends the probes that are due. Returns whether a round of `rejoinMs` has begun. */
   onTimeout(isAlone: boolean, now: Instant, rng: Rng, effects: Effects): boolean {
+    const { length } = this.contacts;
+    const areDown =
+      this.#rejoinMs > 0 && length > 0 && this.contacts.every((one) => this.#isDown(one));
     if (now >= this.retryAt) {
       this.retryAt = isAlone ? later(now, RETRY_MS) : NEVER;
       if (isAlone) for (const contact of this.contacts) this.#probe(contact, rng, effects);
+      else if (areDown) this.#probe(this.contacts[rng.below(length)] as Target, rng, effects);
     }
+    if (areDown) this.retryAt = earlier(this.retryAt, later(now, MAP_CALL_MS));
     if (now < this.roundAt) return false;
     this.roundAt = later(now, this.#rejoinMs * (0.5 + rng.unit()));
     const silent = this.contacts.filter(({ unanswered }) => unanswered > 0);
@@ -196,7 +217,7 @@ export class Contacts {
         effects.notify({ type: "contactReplaced", address } satisfies ContactReplaced);
       return undefined;
     }
-    const isFound = contact.name !== sender.name || contact.unanswered >= UNREACHABLE_PROBES;
+    const isFound = contact.name !== sender.name || this.#isDown(contact);
     contact.name = sender.name;
     contact.number = undefined;
     contact.unanswered = 0;
@@ -204,6 +225,11 @@ export class Contacts {
     const { name, address } = contact;
     effects.notify({ type: "contactAnswered", name, address } satisfies ContactAnswered);
     return "found";
+  }
+
+  #isDown({ name, address, unanswered }: Target): boolean {
+    if (unanswered >= UNREACHABLE_PROBES) return true;
+    return name !== undefined && this.#isGone({ name, address });
   }
 
   #probe(target: Target, rng: Rng, effects: Effects): void {

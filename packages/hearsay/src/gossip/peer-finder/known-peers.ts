@@ -29,6 +29,8 @@ export interface SeedFindings {
    * Whether no other listed node is running, so that this node waits for other nodes to join it.
    */
   readonly isFirst: boolean;
+  /** Until this time, running nodes may not have found this node, if it is a restarted seed. */
+  readonly awaitsCallUntil?: number;
   /** Whether a node may be running that the overlay does not know. */
   mayFindPeer(): boolean;
 }
@@ -79,6 +81,11 @@ export class KnownPeers {
 
   get isFirst(): boolean {
     return this.#options.findings().isFirst;
+  }
+
+  /** Whether a running cluster may still find this node, so that no map counts as new yet. */
+  awaitsCall(now: Instant): boolean {
+    return now < (this.#options.findings().awaitsCallUntil ?? -Infinity);
   }
 
   /**

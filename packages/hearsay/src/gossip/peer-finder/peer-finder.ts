@@ -15,6 +15,7 @@
 import {
   assertNever,
   CONVERGENCE_MS,
+  MAP_WAIT_MS,
   MINUTE_MS,
   NEVER,
   RESPONSE_MS,
@@ -66,6 +67,7 @@ const MINUTES_PER_TRY = 3;
 export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings {
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: INQUIRY_CHANNEL, messages: [] };
+  awaitsCallUntil: number = -Infinity;
   readonly #options: FinderOptions;
   readonly #processId: number;
   readonly #inquiries: PeerInquiries;
@@ -157,6 +159,12 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     return this.#options.source === "none" && this.#table.joined.length === 0;
   }
 
+  /** Whether this node is among its own `seeds`. With discovery, the node itself waits longer. */
+  get #isSeed(): boolean {
+    const isListed = this.#table.all.some(({ outcome }) => outcome === "own");
+    return isListed && this.#options.source === "seeds";
+  }
+
   get #progress(): number {
     if (this.isReady) return PHASE.ready;
     return this.#formation.hasSearched || this.#search.isFollower
@@ -214,6 +222,9 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     if (!this.isReady) {
       formation.isReady =
         (formation.isFirst && this.isFirst) || (hasPeer && formation.mayJoin(now));
+      // A seed that has met no ready node cannot tell its restart from the start of a new cluster.
+      if (this.isReady && !formation.hasMetReady && this.#isSeed)
+        this.awaitsCallUntil = formation.startedAt + MAP_WAIT_MS;
       if (this.isReady) notify(context, { type: "ready" });
       else if (hasPeer && formation.takeTurnToAsk(now)) this.#askPeer(context);
     }

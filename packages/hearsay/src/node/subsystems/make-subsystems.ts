@@ -19,6 +19,7 @@ import { withinHeap } from "../../gossip/maps/api/map-options.ts";
 import type { ResolvedMaps } from "../../gossip/maps/api/map-options.ts";
 import { UPDATE_REQUESTS } from "../../cluster/requests/protocol/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
+import { makeMapSeeds } from "./make-map-seeds.ts";
 import { NodeState } from "../../gossip/scuttlebutt/api/node-state.ts";
 import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
 import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
@@ -206,6 +207,7 @@ function makeMaps(
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,
+    seeds: makeMapSeeds(host, ports.clock, readiness, seeds.length > 0 && !discovery),
     trouble: (error) => host.trouble(error),
     ready: (map, from) => host.emit({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {

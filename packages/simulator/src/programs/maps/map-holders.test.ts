@@ -76,6 +76,7 @@ describe('copies: "all"', () => {
 
   test("does not wait when the node is alone, or the only holder", () =>
     scenario(["a", "b"], { maps }, async (cluster, [a]) => {
+      await a.map("other").ready();
       const alone = await cluster.launch({ name: "alone" });
       const began = cluster.now();
       for (const node of [alone, a]) await node.map("m").set("k", 1, all);

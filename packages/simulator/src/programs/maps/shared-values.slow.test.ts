@@ -74,6 +74,8 @@ describe("a map keeps what was written", () => {
       await cluster.run(async () => {
         // `slow` would also charge 100 ms for each sample of the event loop, which is 30% of the node's time.
         const [a] = await cluster.form(["a", "b"], { degradation: false });
+        // New seeds first wait for the calls of a running cluster.
+        await cluster.sleep("3s");
         cluster.slow(a, 100);
         const before = cluster.now();
         await a.map("new").ready();
@@ -100,13 +102,13 @@ describe("a map keeps what was written", () => {
     });
   });
 
-  test("nodes of a new cluster do not wait for each other", async () => {
+  test("nodes of a new cluster wait only for calls to the seeds", async () => {
     const cluster = new VirtualCluster({ seed: 6 });
     await cluster.run(async () => {
       const nodes = await cluster.form(["a", "b", "c", "d"]);
       const before = cluster.now();
       await Promise.all(nodes.map((node) => node.map("docs").ready()));
-      expect(cluster.now() - before).toBeLessThan(1000);
+      expect(cluster.now() - before).toBeLessThan(3000);
     });
   });
 

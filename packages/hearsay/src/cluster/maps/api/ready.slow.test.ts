@@ -123,14 +123,14 @@ test("members that run no maps are not waited for", async () => {
   });
 });
 
-test("a node that knows it is the first is ready at once", async () => {
+test("the only seed is ready when its wait for calls has ended", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
     const node = await cluster.launch({ name: "only", seeds: ["only"] });
     expect(await node.ready()).toBe("first");
     const began = cluster.now();
     await node.map("m").ready({ complete: true });
-    expect(cluster.now() - began).toBeLessThan(50);
+    expect(cluster.now() - began).toBeLessThan(3000);
   });
 });
 

@@ -6,11 +6,19 @@
  *     wait    a node bootstraps no ring until such a call has had time to arrive
  *     count   the members that have answered must outnumber the silent seeds
  *
- * `recovery/seed-check.ts` applies the rules to a ring.
+ * `recovery/seed-check.ts` applies the rules to a ring. Maps share the calls and the first half of
+ * the wait, so that a restarted seed does not take a map for new.
  * @see docs/protocols/recovery.md#seeds-and-incomplete-lists
  * @module
  */
-import { later, LazySet, NEVER, SECOND_MS } from "../../../core/kernel/index.ts";
+import {
+  later,
+  LazySet,
+  MAP_CALL_MS,
+  MAP_WAIT_MS,
+  NEVER,
+  SECOND_MS,
+} from "../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 
 const CALL_MS = 2 * SECOND_MS;
@@ -44,6 +52,7 @@ export class SeedList {
   private readonly responsive = new LazySet<Address>();
   /** The rings for which this node calls the seeds. */
   private readonly calling = new LazySet<string>();
+  private isCallingForMaps = false;
   private calledAt = -Infinity as Instant;
 
   /** Whether this node has seeds, even if their names do not resolve at present. */
@@ -63,7 +72,22 @@ export class SeedList {
 
   /** The time when the next call is due. */
   get deadline(): Instant {
+    if (this.isCallingForMaps) return later(this.calledAt, MAP_CALL_MS);
     return this.calling.size === 0 ? NEVER : later(this.calledAt, CALL_MS);
+  }
+
+  /** Whether this node knows the address of a seed. */
+  get hasAddresses(): boolean {
+    return this.addresses.size > 0;
+  }
+
+  /**
+   * Whether the maps of a seed must still wait for calls. A seed that has joined an older member
+   * has the member list of a running cluster. A seed that is only called may know just the caller.
+   */
+  mapsAwaitCall(hasJoined: boolean, now: Instant): boolean {
+    if (hasJoined && this.olderMembers.size > 0) return false;
+    return now < this.waitEndsAt - SEED_WAIT_MS + MAP_WAIT_MS;
   }
 
   has(address: Address | undefined): boolean {
@@ -131,6 +155,11 @@ export class SeedList {
     if (this.calling.size === 0 && later(this.calledAt, CALL_MS) < now)
       this.calledAt = later(now, -CALL_MS);
     this.calling.add(ring);
+  }
+
+  setCallingForMaps(isCalling: boolean, now: Instant): void {
+    this.isCallingForMaps = isCalling;
+    if (this.deadline < now) this.calledAt = later(now, -MAP_CALL_MS);
   }
 
   /** Returns whether a call is due, and then schedules the next call. */

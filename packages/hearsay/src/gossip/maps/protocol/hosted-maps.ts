@@ -35,6 +35,8 @@ export interface HostedMapsOptions extends HostedMapOptions {
    * @default false
    */
   readonly hasNodeGivenUp?: () => boolean;
+  /** Called when a replica of a running node is opened. */
+  readonly onOpen?: () => void;
 }
 
 /**
@@ -177,6 +179,12 @@ export class HostedMaps {
     return [...this.#entries.keys()].flatMap((store) => this.get(store) ?? []);
   }
 
+  /** The store that has been open longest. @internal */
+  get oldestStore(): string | undefined {
+    for (const store of this.#entries.keys()) if (this.get(store) !== undefined) return store;
+    return undefined;
+  }
+
   /** Called when a store has emitted `mapLoading`. */
   loading(store: string): void {
     if (this.#loading.push(store) === 1) this.#loadNext();
@@ -231,6 +239,7 @@ export class HostedMaps {
 
   #open(entry: Entry): void {
     entry.map.open(() => this.knowsMembers && entry.maySearch());
+    this.#options.onOpen?.();
   }
 
   #reopen({ map: { store }, onReady, maySearch }: Entry, reference: ReplicaReference): HostedMap {

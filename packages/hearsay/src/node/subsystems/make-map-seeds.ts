@@ -1,0 +1,43 @@
+/**
+ * Connects the maps to the seed list of the agreement protocol, so that maps and rings share one
+ * wait and one schedule of calls.
+ * @module
+ */
+import type { MapSeeds } from "../../cluster/maps/api/seed-calls.ts";
+import type { AgreementCommand } from "../../coordination/agreement/protocol/index.ts";
+import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
+import type { Clock } from "../../runtime/host/clock.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
+
+/**
+ * @param hasSeeds whether the node has the option `seeds`. With discovery, the node itself becomes
+ * ready only after the wait.
+ */
+export function makeMapSeeds(
+  host: NodeSubsystemHost,
+  clock: Clock,
+  readiness: Pick<Readiness, "by">,
+  hasSeeds: boolean,
+): MapSeeds {
+  const isOwnSeed = (): boolean => {
+    const { agreement, machine } = host.need();
+    // The only seed may have reached itself under an address that it does not advertise.
+    return agreement.seeds.has(machine.address) || (hasSeeds && readiness.by === "first");
+  };
+  return {
+    awaitsCall: () =>
+      hasSeeds &&
+      host.running?.agreement.seeds.mapsAwaitCall(readiness.by === "joined", clock.now()) ===
+        true &&
+      isOwnSeed(),
+    callerName: () =>
+      host.running?.agreement.seeds.hasAddresses === true && !isOwnSeed()
+        ? host.running.membership.local.name
+        : undefined,
+    isSeed: (member) => host.need().agreement.isSeed(member),
+    setCalling: (isCalling) => {
+      const { driver, agreement } = host.need();
+      driver.command(agreement.name, { type: "callForMaps", isCalling } satisfies AgreementCommand);
+    },
+  };
+}
