@@ -101,6 +101,17 @@ test.each([31_471, 31_507])(
   },
 );
 
+test.each(["0 a close map, 30000 a restart", "30000 a kill and restart"])(
+  "a write to a map that few instances open must be kept: %s",
+  async (steps) => {
+    const script = `0 a open, 4000 a set, ${steps}, 30000 b restart`;
+    const plan = planOf(script, { level: "memory", opensAtStart: false, isCareful: false });
+    const history = await runLifecycle(plan);
+    expect(checkLifecycle(history), describeLifecycle(history)).toEqual({});
+    expect(history.writes[0]?.isOrphaned).toBe(false);
+  },
+);
+
 const SAMPLE = planOf(
   "500 a set, 0 a update, 2000 a take, 100 b take, 100 b close map, 500 b open",
 );

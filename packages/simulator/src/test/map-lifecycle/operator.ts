@@ -10,7 +10,7 @@ import { errorAt } from "../clock-errors.ts";
 import { LifecycleHistory } from "./history.ts";
 import { LifecycleInstance } from "./instance.ts";
 import type { PlantedMapBug } from "./instance.ts";
-import { CLOCK_ERRORS_MS, isClockVerb } from "./plan.ts";
+import { CALM_MS, CLOCK_ERRORS_MS, isClockVerb } from "./plan.ts";
 import type { LifecyclePlan, LifecycleStep, WriteVerb } from "./plan.ts";
 
 /** The manual: a leader that stops answering is replaced within about 6 s. */
@@ -250,7 +250,7 @@ class Operator {
     if (!this.#canRemove(instance) && !(this.#hasDisks && this.#areAllRunning)) return false;
     this.#noteClosing(instance);
     instance.closeMap();
-    this.#removed(false);
+    this.#changedMs = this.#cluster.now();
     return true;
   }
 
@@ -299,18 +299,31 @@ class Operator {
   }
 
   #removed(isCrash: boolean): void {
+    this.#noteOrphans(isCrash);
     this.#changedMs = this.#cluster.now();
     if (isCrash) this.#crashedMs = this.#changedMs;
     this.#history.hasCrash ||= isCrash;
-    this.#noteOrphans(isCrash);
   }
 
-  /** A graceful exit transfers the writes to any other replica, or saves them. A crash does neither. */
+  /**
+   * A graceful exit transfers the writes to any other member, or saves them. A crash does neither,
+   * but in a calm cluster a second replica has all writes except the latest.
+   */
   #noteOrphans(isCrash: boolean): void {
     const all = this.#all;
-    if (!isCrash && (this.#hasDisks || all.some(({ replica }) => replica))) return;
-    for (const write of this.#history.writes)
+    const now = this.#cluster.now();
+    const running = all.filter(({ state }) => state === "running");
+    // An instance that has just started may not be a member yet.
+    const hasSuccessor = running.some((one) => one.replica || now - one.startedMs >= FAILOVER_MS);
+    if (!isCrash && (this.#hasDisks || hasSuccessor)) return;
+    const isCalm =
+      running.length === all.length - 1 &&
+      now - this.#changedMs >= CALM_MS &&
+      running.every(({ startedMs }) => now - startedMs >= CALM_MS / 2);
+    for (const write of this.#history.writes) {
+      if (isCalm && now - write.call.calledMs >= FRESHNESS_MS) continue;
       write.isOrphaned ||= !all.some((one) => one.has(write));
+    }
   }
 
   /** Starts all machines, opens all replicas, and uses each replica once more. */

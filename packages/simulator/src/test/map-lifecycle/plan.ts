@@ -36,6 +36,10 @@ export const CLOCK_ERRORS_MS = {
 } as const;
 /** In this random stream, the seeds that once failed without wrong clocks draw none. */
 const CLOCK_STREAM = 217;
+/** In this random stream, the seeds that once failed without a quiet tenant draw none. */
+const TENANT_STREAM = 125;
+/** Longer than the detection of a crash and the copy to a new spare replica. */
+export const CALM_MS = 30_000;
 
 export type ClockVerb = keyof typeof CLOCK_ERRORS_MS;
 export type WriteVerb = (typeof WRITES)[number] | keyof typeof LIVES_MS;
@@ -100,6 +104,9 @@ export function planLifecycle(seed: number): LifecyclePlan {
   if (disks !== undefined && rng.below(2) === 0) {
     steps.push({ id: steps.length + 1, afterMs: rng.below(2000), machine: "a", verb: "kill all" });
   }
+  const withTenant = opensAtStart
+    ? steps
+    : withQuietTenant(steps, machines, new Sfc32(seed, TENANT_STREAM));
   return {
     seed,
     level,
@@ -110,12 +117,36 @@ export function planLifecycle(seed: number): LifecyclePlan {
     hasDiscovery: rng.below(3) > 0,
     opensAtStart,
     isCareful: level !== "database" && rng.below(3) > 0,
-    steps: withWrongClocks(steps, machines, new Sfc32(seed, CLOCK_STREAM)),
+    steps: withWrongClocks(withTenant, machines, new Sfc32(seed, CLOCK_STREAM)),
   };
 }
 
 export function isClockVerb(verb: string): verb is ClockVerb {
   return verb in CLOCK_ERRORS_MS;
+}
+
+/**
+ * Begins a quarter of the plans with the life of a quiet tenant's map: one instance opens it, writes
+ * and may close it, and then every instance is replaced before the map is used again.
+ */
+function withQuietTenant(
+  later: readonly LifecycleStep[],
+  machines: readonly string[],
+  rng: Sfc32,
+): readonly LifecycleStep[] {
+  if (rng.below(4) > 0) return later;
+  const pick = <T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
+  const steps: LifecycleStep[] = [];
+  const add = (afterMs: number, machine: string, verb: LifecycleStep["verb"]): void =>
+    void steps.push({ id: later.length + steps.length + 1, afterMs, machine, verb });
+  const first = pick(machines);
+  add(rng.below(5000), first, "open");
+  add(4000, first, "set");
+  if (rng.below(2) === 0) add(pick([0, 200, 5000]), first, "close map");
+  for (const machine of machines)
+    add(CALM_MS, machine, pick(["restart", "restart", "kill and restart"] as const));
+  add(CALM_MS, pick(machines), "open");
+  return [...steps, ...later];
 }
 
 /** Adds steps of clocks, and keys that expire, to a third of the plans. */
