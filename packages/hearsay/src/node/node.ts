@@ -956,8 +956,7 @@ export class HearsayNode<Metadata = unknown> {
    * Opens a replicated map. The map is empty until this node has synchronized with another replica
    * or loaded a snapshot, so await its `ready()` before you read.
    *
-   * Open the map at startup. An in-memory map exists only while at least one instance has it open,
-   * so a deployment loses the map if no new instance has opened it yet.
+   * An in-memory map lives as long as the cluster, even while no instance has it open.
    *
    * Values are stored as JSON by default, so a `Date` reads back as a string, even on this node and
    * regardless of `V`. A schema can revive it:

@@ -171,12 +171,13 @@ test.for([0, 30, 3000])("a snapshot is lent again if its receiver closes after %
   }),
 );
 
-test("a lent map is closed again", () =>
+test("a lent map stays only as a spare", () =>
   withClosedMap(async (cluster) => {
     const b = await cluster.launch({ name: "b", seeds: ["a"] });
     await keysOf(b);
     await cluster.sleep("10s");
-    expect(await b.map("m").set("new", 1, { copies: "all" })).toMatchObject({ copies: 0 });
+    expect(await b.map("m").set("new", 1, { copies: "all" })).toMatchObject({ copies: 1 });
+    expect(cluster.node("a").maps()).toEqual([]);
   }));
 
 test("a copy is incomplete if a member is killed as it begins to read its snapshot", async () => {
@@ -250,13 +251,15 @@ test.for([1, 2, 3, 4, 5, 6])("an unreadable snapshot makes the copy partial: see
   return cluster.run(async () => {
     const read = () => Promise.reject(new Error("EIO"));
     const broken = { ...slowStore(cluster, 0), maps: async () => ["m"], read };
-    const [a, b, c] = await cluster.form(["a", "b", "c"], (name) => ({
-      maps: { snapshots: name === "b" ? broken : "data" },
-    }));
-    for (const node of [a, b, c]) node.on("trouble", () => {});
+    // A lone node finds no spare, so only snapshots have the map.
+    const c = await cluster.launch({ name: "c", maps: { snapshots: "data" } });
     await keysOf(c);
     await c.map("m").set("k", 1);
     await c.map("m").close({ keepSnapshot: true });
+    const a = await cluster.launch({ name: "a", seeds: ["c"], maps: { snapshots: "data" } });
+    const b = cluster.createNode({ name: "b", seeds: ["c"], maps: { snapshots: broken } });
+    for (const node of [a, b, c]) node.on("trouble", () => {});
+    await b.start();
     await cluster.sleep("20s");
     const ready = a.map("m").ready({ complete: true });
     await expect(ready).rejects.toMatchObject({ code: "ERR_SNAPSHOT" });

@@ -165,7 +165,7 @@ describe("after a restart of all nodes", () => {
       await a.map("m").ready({ complete: true });
       expect(await a.map<number>("m").add("key")).toBe(6);
       await cluster.sleep("5s");
-      expect(a.map("m").view().holders).toEqual([]);
+      expect(a.map("m").view().holders).toEqual(["b"]);
       expect(cluster.disk("b").files).toContain("data/m");
       await b.map("m").ready({ complete: true });
       expect([b.map("m").get("key"), troubles]).toEqual([6, []]);
