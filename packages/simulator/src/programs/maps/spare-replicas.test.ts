@@ -70,7 +70,7 @@ describe("a map that no program has open", () => {
         await write(a, `m${i}`);
         await a.map(`m${i}`).close();
         await cluster.sleep("3s");
-        expect(await node.map(`m${i}`, { durable: true }).add("k", 1)).toBe(2);
+        expect(await node.map<number>(`m${i}`, { durable: true }).add("k", 1)).toBe(2);
       }
     }));
 
@@ -90,7 +90,7 @@ describe("a map that no program has open", () => {
     scenario(async (cluster) => {
       const names = ["a", "b", "c", "d"] as const;
       const [a, b] = await cluster.form(names, { seeds: names, maps: { snapshots: "data" } });
-      const add = (node: HearsayNode) => node.map("m", { policy: "majority" }).add("n", 1);
+      const add = (node: HearsayNode) => node.map<number>("m", { policy: "majority" }).add("n", 1);
       await add(a);
       if (what === "restarted") await a.close().then(() => cluster.restart("a"));
       else await a.map("m").close();
