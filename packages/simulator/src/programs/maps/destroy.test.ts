@@ -187,7 +187,7 @@ test.each(["map", "counter"])(
     const open = KINDS[kind] as (node: HearsayNode) => Items;
     await cluster.run(async () => {
       const [a, b] = await pair(cluster, { maps: { forgetAfterMs: 20_000 } });
-      await open(a).add("k");
+      await (await opened(open(a))).add("k");
       await cluster.sleep("3s");
       expect(a.maps()[0]?.holders).toEqual(["b"]);
       await open(a).shared.destroy();
