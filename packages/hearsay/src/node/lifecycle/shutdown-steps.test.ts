@@ -81,7 +81,7 @@ describe("the search for a successor", () => {
     ["runs once for rings in memory", { maps: undefined, groups: { hasDataInMemory: true } }, 1],
     ["is skipped without data in memory", { maps: { hasDataInMemory: false } }, 0],
     ["is skipped before the node is ready", { readiness: {} }, 0],
-    ["is skipped if the node has reached no seed", { readiness: { by: "alone" } }, 0],
+    ["runs if the node has reached no seed", { readiness: { by: "alone" } }, 1],
     ["is skipped after a leave", { groups: { isLeaving: true } }, 0],
   ])("%s", async ([, changes, count]) => {
     const { steps, limit, findSuccessor } = setUp(changes);

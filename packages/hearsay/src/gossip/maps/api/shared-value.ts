@@ -372,14 +372,18 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** Returns `undefined` if the write has already completed. */
   protected write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
+    const changes = this.store?.changes;
     const pending = this.#write(asked, options);
     if (asked.type === "set") this.#earlyDeletions?.onSet(asked.key);
     // A deletion in a last-writer-wins map also overrides the writes that arrive later.
     if (asked.type !== "delete" || this.ports.kind === "last-writer-wins") return pending;
     if (!this.ports.isLoading()) return pending;
-    return this.#repeatWhenReady(options, (isSpared) =>
+    const repeated = this.#repeatWhenReady(options, (isSpared) =>
       isSpared(asked.key) ? pending : this.#send(asked, options),
     );
+    // If the first pass has deleted the key, only that pass waits for the copies.
+    if (this.store?.changes === changes) return repeated;
+    return Promise.all([repeated, pending]).then(([result]) => result);
   }
 
   #write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {

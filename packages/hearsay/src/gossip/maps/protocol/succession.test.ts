@@ -130,14 +130,10 @@ describe("a hand-over", () => {
     expect(outcome(node.receive(1, HINT).receive(1, answer("refused")))).toMatchObject([DONE]);
   });
 
-  test("gives a newcomer 500 ms, and declares the map again for members that hold all maps", () => {
+  test("asks a newcomer to keep a spare, and waits for its answer", () => {
     const node = handOver(writer().up(1));
-    expect([
-      outcome(node.run(499)),
-      node.receivers("handOver"),
-      node.take("declare").length,
-    ]).toEqual([[], [1], 2]);
-    expect(outcome(node.run(1))).toMatchObject([DONE]);
+    expect([outcome(node.run(499)), node.receivers("handOver")]).toEqual([[], [1]]);
+    expect(outcome(node.run(1501))).toMatchObject([{ code: "ERR_TIMEOUT" }]);
   });
 
   test("reports a loss of writes whose map has not found its replicas", () => {
