@@ -373,10 +373,12 @@ test("values with a time to live end on all nodes, and not before", async () => 
 test("a closed map leaves no snapshot, unless this node alone has it", async () => {
   const cluster = new VirtualCluster({ seed: 15 });
   await cluster.run(async () => {
-    const [a, b] = await cluster.form(["a", "b"], { ...local, maps: { snapshots: "data" } });
+    const options = { ...local, maps: { snapshots: "data" } };
+    const [a, b, c] = await cluster.form(["a", "b", "c"], options);
     const files = (): string[] => cluster.disk("a").files.filter((file) => file.startsWith("data"));
     for (const name of ["shared", "kept", "alone"]) {
-      if (name !== "alone") await b.map(name).ready();
+      // With two other replicas, the map needs no spare on this node.
+      if (name !== "alone") await Promise.all([b.map(name).ready(), c.map(name).ready()]);
       await a.map(name).ready();
       await a.map(name).set("k", 1);
     }
