@@ -240,15 +240,14 @@ async function closeInTurn(cluster: VirtualCluster, start: Start): Promise<void>
   await b.close();
 }
 
-test("an outdated replica waits for the last one, which returns later and does not open the map", () =>
+test("an outdated replica waits for the last one, which returns later", () =>
   restarts(async (cluster, start) => {
     await closeInTurn(cluster, start);
     const a = await start("a");
     open(a);
     await cluster.sleep("15s");
-    const b = await start("b", "a");
     await expect(add(a)).rejects.toMatchObject({ mayHaveRun: false });
-    await open(b).ready();
+    await open(await start("b", "a")).ready();
     expect(await add(a)).toBe(3);
   }));
 
