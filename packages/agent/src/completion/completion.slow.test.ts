@@ -36,7 +36,7 @@ async function run(shell: string, program: string, ...args: string[]): Promise<s
 
 const CASES: [line: string, completed: string][] = [
   ["hearsay mem", "members"],
-  ["hearsay kv ", "add delete export get import list open set watch"],
+  ["hearsay kv ", "add delete destroy export get import list open set watch"],
   // The value of an option is no command.
   ["hearsay members --http ", ""],
   ["hearsay kv set --co", "--conflict --copies"],

@@ -425,6 +425,7 @@ describe("a shared set", () => {
       await tags.add("new", { copies: 1 });
       expect(b.maps()).toMatchObject([{ name: "tags", kind: "set", keys: 1, conflicts: 0 }]);
       const others = b.set("tags");
+      await others.ready();
       others.watch((change) => seen.push(change));
       await Promise.all([tags.add("new"), others.delete("new"), tags.add("red")]);
       await until(() => {
