@@ -173,10 +173,11 @@ test.for([0, 1, 2, 4, 8, 500])(
 test("all waiting nodes report a replica that crashes before it has answered", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
-    const [old, ...others] = await cluster.form(["old", "a", "b", "c"]);
+    const [old, second, ...others] = await cluster.form(["old", "second", "a", "b", "c"]);
+    await second.map("m").ready();
     await old.map("m").set("k", "precious");
     await cluster.sleep("10s");
-    await cluster.kill("old");
+    await Promise.all([cluster.kill(old), cluster.kill(second)]);
     const open = async (node: HearsayNode): Promise<string[]> => {
       const troubles = troublesOf(node);
       await expect(node.map("m").ready({ complete: true })).rejects.toThrow(/was lost/);
@@ -272,18 +273,23 @@ test.for([
   ["a newcomer, while the replica is suspect", "2s", true],
   ["a newcomer, after the replica was declared dead", "20s", true],
   ["a member, after the replica was declared dead", "20s", false],
-] as const)("the only replica is paused: %s reports the loss", async ([, wait, isNew]) => {
-  const cluster = new VirtualCluster({ seed: 3 });
-  await cluster.run(async () => {
-    const member = await cluster.launch({ name: "member", discovery: "auto" });
-    await launchReplica(cluster, { discovery: "auto" });
-    cluster.pause("old", "90s");
-    await cluster.sleep(wait);
-    const node = isNew ? await cluster.launch({ name: "new", discovery: "auto" }) : member;
-    const troubles = troublesOf(node);
-    await expect(node.map("m").ready({ complete: true })).rejects.toMatchObject({
-      code: "ERR_SEPARATED",
+] as const)(
+  "the only replica is paused, and so is its spare: %s reports the loss",
+  async ([, wait, isNew]) => {
+    const cluster = new VirtualCluster({ seed: 3 });
+    await cluster.run(async () => {
+      await cluster.launch({ name: "spare", discovery: "auto" });
+      await launchReplica(cluster, { discovery: "auto" });
+      const member = await cluster.launch({ name: "member", discovery: "auto" });
+      await cluster.sleep("5s");
+      for (const name of ["old", "spare"]) cluster.pause(name, "90s");
+      await cluster.sleep(wait);
+      const node = isNew ? await cluster.launch({ name: "new", discovery: "auto" }) : member;
+      const troubles = troublesOf(node);
+      await expect(node.map("m").ready({ complete: true })).rejects.toMatchObject({
+        code: "ERR_SEPARATED",
+      });
+      expect(about("m", troubles)).toEqual(["ERR_SEPARATED"]);
     });
-    expect(about("m", troubles)).toEqual(["ERR_SEPARATED"]);
-  });
-});
+  },
+);
