@@ -17,11 +17,18 @@ interface Stage {
 function play(ways: string[], keys: number, tell: (stage: Stage) => Promise<void>): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [5, 30] } });
   return cluster.run(async () => {
-    const [a, b] = await cluster.form(["a", "b", "c"]);
     const troubles: string[] = [];
-    for (const node of [a, b]) node.on("trouble", ({ error }) => troubles.push(error.code));
+    const a = await cluster.launch({ name: "a", seeds: [] });
+    a.on("trouble", ({ error }) => troubles.push(error.code));
     await fill(a, keys, "old");
     await cluster.sleep("40s");
+    // The others join late, because a member is asked to keep a spare replica after 5 s.
+    const [b] = await Promise.all([
+      cluster.launch({ name: "b", seeds: ["a"] }),
+      cluster.launch({ name: "c", seeds: ["a"] }),
+    ]);
+    b.on("trouble", ({ error }) => troubles.push(error.code));
+    await cluster.sleep("3.5s");
     const cut = (): void => {
       for (const [from, , to] of ways) cluster.links.cut(way([from as string], [to as string]));
     };
