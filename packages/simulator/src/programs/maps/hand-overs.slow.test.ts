@@ -46,8 +46,10 @@ async function duringCopy(
   for (let i = 1; i < olds; i++) more.push(await launch(`old-${i}`, slowSource));
   await Promise.all([old, ...more].map((node) => node.map("m").ready()));
   await fill(old, keys);
-  const newcomer = await launch("new");
   await cluster.sleep("40s");
+  const newcomer = await launch("new");
+  // After 3 s a hand-over treats it like any member. After 5 s it would be asked to keep a spare.
+  await cluster.sleep("3.5s");
   const map = newcomer.map("m");
   while (map.size === 0) await cluster.sleep(10);
   expect(map.size).toBeLessThan(keys / 2);
