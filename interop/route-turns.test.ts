@@ -345,7 +345,9 @@ async function withNewAgent(
 
 async function mapSizes(holder: FullAgent): Promise<string[]> {
   const { maps } = JSON.parse(await holder.text("GET", "/v1/maps"));
+  // A new agent also holds the tombstones of destroyed maps, and lists those maps as empty.
   return (maps as { name: string; keys: number }[])
+    .filter(({ keys }) => keys > 0)
     .map(({ name, keys }) => `${name} ${keys}`)
     .sort();
 }

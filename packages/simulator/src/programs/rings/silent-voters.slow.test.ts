@@ -142,16 +142,27 @@ test("of five voters, a silent voter keeps its vote for as long as its lease", a
   expect(voters("a")).toBe("abcd");
 });
 
-test("if one of four voters leaves while two are silent, the last voter waits for them", async () => {
-  const { cluster, add } = await start("abcd");
-  cluster.partition(["a", "b"], ["c", "d"]);
-  await cluster.sleep("2s");
-  await cluster.run(() => cluster.node("b").close());
-  expect(await add("a", "other")).toBe("rejected");
-  cluster.repair();
-  await cluster.sleep("40s");
-  expect(await add("a")).toBe(1);
-});
+test.each([1, 2, 3, 4])(
+  "if one of four voters leaves while two are silent, the last voter waits for them: seed %i",
+  async (seed) => {
+    // Without a map to hand over, the leave begins before a silent voter can be removed.
+    const cluster = new VirtualCluster({ seed });
+    const a = await cluster.launch({ name: "a", discovery: "auto" }, locksOf);
+    for (const name of "bcd") {
+      await cluster.run(() => locksOf(a).ready());
+      await cluster.launch({ name, discovery: "auto" }, locksOf);
+      await cluster.sleep("2s");
+    }
+    const lock = () => a.lock("l", () => "granted", { timeoutMs: 10_000 }).catch(() => "rejected");
+    cluster.partition(["a", "b"], ["c", "d"]);
+    await cluster.run(() => cluster.node("b").close());
+    expect(a.rings()[0]?.voters.toSorted()).toEqual(["a", "c", "d"]);
+    expect(await cluster.run(lock)).toBe("rejected");
+    cluster.repair();
+    await cluster.sleep("40s");
+    expect(await cluster.run(lock)).toBe("granted");
+  },
+);
 
 test("a voter with a disk is waited for after its exit, and the halt says so", async () => {
   const { cluster, ringOf } = await start("ab", { discovery: "auto", maps: { snapshots: "data" } });
