@@ -74,6 +74,7 @@ export class ShutdownSteps {
    * copy of a map.
    */
   #isSearching = false;
+  #sessionsFlushed: Promise<unknown> | undefined;
   #earlyLeave: Promise<void> | undefined;
 
   constructor(context: ShutdownContext, run: ShutdownRun) {
@@ -178,7 +179,9 @@ export class ShutdownSteps {
   async flushSessions(limit: Limit): Promise<void> {
     const channels = this.#node.subsystems.need("channels");
     const flushes = channels.unflushed().map((member) => channels.flush(member));
-    if (await this.#deadline.wait(Promise.all(flushes), limit)) return;
+    const flushed = Promise.all(flushes);
+    if (flushes.length > 0) this.#sessionsFlushed = flushed.catch(noop);
+    if (await this.#deadline.wait(flushed, limit)) return;
     this.#run.timedOut(channels.unflushed().map((member) => `messages to ${member}`));
   }
 
@@ -213,7 +216,8 @@ export class ShutdownSteps {
     const flushed = this.flushWrites(limit);
     if (!this.#isSearching) {
       await Promise.race([flushed, readiness.successorOverdue]);
-      if (await this.#deadline.wait(flushed, this.#deadline.limit("flush", LATE_FLUSH_MS))) return;
+      if (await this.#deadline.wait(flushed, this.#deadline.limit("flush", LATE_FLUSH_MS)))
+        return this.#leaveRingsIfSessionsAreSlow();
     }
     flushed.catch(noop);
     if (!this.#isSearching && maps?.lacksSuccessor !== true) return flushed;
@@ -333,6 +337,15 @@ export class ShutdownSteps {
       this.#run.timedOut(names.map((name) => `a successor for the ticks of ring ${name}`));
     }
     this.#earlyLeave = groups.leave();
+  }
+
+  /** A spare can take the maps at once, while the question to a blocked member is still unflushed. */
+  async #leaveRingsIfSessionsAreSlow(): Promise<void> {
+    const flushed = this.#sessionsFlushed;
+    if (flushed === undefined || this.#node.subsystems.maps === undefined) return;
+    await Promise.race([flushed, this.#node.subsystems.readiness.successorOverdue]);
+    if (await this.#deadline.wait(flushed, this.#deadline.limit("flush", LATE_FLUSH_MS))) return;
+    await this.#leaveRingsEarly();
   }
 
   async #finishSearch(limit: Limit): Promise<void> {
