@@ -12,6 +12,7 @@ import { DEAF_LISTENER, INERT_STREAM } from "../host/transport.ts";
 import type { Transport } from "../host/transport.ts";
 import { noop } from "../noop.ts";
 
+/** @internal */
 type GuardDependencies = Pick<Ports, "clock" | "ownHosts">;
 export type AddressTroubles = Pick<Troubles, "reportThrottled" | "warnIfUnheard">;
 
@@ -33,6 +34,7 @@ export class AddressGuard {
   #hostsReadAt = -Infinity;
   #cancel: () => void = noop;
 
+  /** @internal */
   constructor(ports: GuardDependencies, troubles: AddressTroubles) {
     this.#ports = ports;
     this.#troubles = troubles;

@@ -41,7 +41,7 @@ test.each<[string, Partial<NodeOptions>, Add]>([
   const [node] = await cluster.form(["a"], { ...options, ...database });
   node.on("trouble", () => {});
   await cluster.run(async () => {
-    for (let i = 0, refusals = 0; refusals < 3 && i < 2000; i++) {
+    for (let i = 0, refusals = 0; refusals < 3 && i < 20_000; i++) {
       try {
         await add(node, `k${i}`);
       } catch {
