@@ -65,11 +65,14 @@ test.each(PAIRS)(
 test.each(PAIRS)("a large map is copied from %s to %s in order", async (from, to) => {
   const cluster = clusterOf(from, to);
   await cluster.run(async () => {
-    const [source, copy] = await cluster.form(["source", "copy"]);
+    const [source] = await cluster.form(["source"]);
     await source.map("m").ready();
     const keys = Array.from({ length: 17_000 }, (_, i) => `key ${i}`);
     await Promise.all(keys.map((key) => source.map("m").set(key, 1)));
     await cluster.sleep("5s");
+    // An earlier member would get the writes as a spare, and need no copy.
+    const copy = await cluster.launch({ name: "copy", seeds: [source.address] });
+    await cluster.sleep("2s");
     await copy.map("m").ready();
     const copied = [...copy.map("m").keys()];
     expect(copied.toSorted()).toEqual(keys.toSorted());
