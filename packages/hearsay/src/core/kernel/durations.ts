@@ -16,7 +16,7 @@ export const ROUND_TRIP_MS = 250;
 export const RESPONSE_MS: number = 4 * ROUND_TRIP_MS;
 
 /** The interval at which nodes with maps call a seed, which may have restarted. */
-export const MAP_CALL_MS: number = RESPONSE_MS;
+export const MAP_CALL_MS: number = 1000;
 
 /** How long the maps of a new seed wait for such a call. One call may be lost. */
 export const MAP_WAIT_MS: number = 2.5 * MAP_CALL_MS;
