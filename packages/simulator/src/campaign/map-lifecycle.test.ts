@@ -112,6 +112,16 @@ test.each(["0 a close map, 30000 a restart", "30000 a kill and restart"])(
   },
 );
 
+test('the checker "complete copy" also demands the keys of a map that no instance has open', async () => {
+  const script = "0 a open, 4000 a set, 0 a close map, 30000 a open";
+  const plan = planOf(script, { level: "memory", opensAtStart: false, isCareful: false });
+  await expectGuarantees(plan);
+  const history = await runLifecycle(plan, (map) => {
+    map[Symbol.iterator] = () => new Map<string, number>().entries();
+  });
+  expect(checkLifecycle(history)["complete copy"]).toMatch(/^ready\(\) on a /u);
+});
+
 const SAMPLE = planOf(
   "500 a set, 0 a update, 2000 a take, 100 b take, 100 b close map, 500 b open",
 );
@@ -183,4 +193,32 @@ test.each([
   const history = await runLifecycle(plan);
   const available = history.readyCopies.at(-1)?.available;
   expect(available, describeLifecycle(history)).toEqual(isDue ? ["k1"] : []);
+});
+
+const DESTROYED = "500 a set, 0 a add, 2000 b destroy and reuse, 2000 a set, 0 a add";
+
+test.each(["memory", "quorum", "database"] as const)(
+  "after destroy() at the level %s, only the later writes remain",
+  async (level) => {
+    const history = await runLifecycle(planOf(DESTROYED, { level }));
+    expect(checkLifecycle(history), describeLifecycle(history)).toEqual({});
+    const keys = [...(history.finalCopies[0]?.contents.keys() ?? [])];
+    expect(keys.toSorted()).toEqual(["k1000", "k1001", "k3", "k4", "sum"]);
+  },
+);
+
+test.each<[string, string, PlantedMapBug]>([
+  ["destroyed writes stay deleted", "only closes", (map) => (map.destroy = () => map.close())],
+  [
+    "linearizable updates",
+    "keeps the results of updates",
+    (map) => (map.destroy = () => map.clear({ prefix: "k" }).then(() => map.close())),
+  ],
+  [
+    "kept writes",
+    "also deletes the first write of the name's next use",
+    (map) => map.watch(({ key, value }) => void (key === "k3" && value && map.delete(key))),
+  ],
+])('the checker "%s" finds that destroy() %s', async (checker, _, plant) => {
+  expect(checkLifecycle(await runLifecycle(planOf(DESTROYED), plant))).toHaveProperty([checker]);
 });

@@ -11,6 +11,7 @@ import {
   mayReportClock,
   mustReportClock,
 } from "../clock-errors.ts";
+import { destroyedWrites, destructionsAmong, mayBeDestroyed } from "./destructions.ts";
 import type { LifecycleHistory, MapContents, PublicCall, SeenError, SeenWrite } from "./history.ts";
 import { describeSeenError } from "./instance.ts";
 import { LIVES_MS } from "./plan.ts";
@@ -57,13 +58,14 @@ const CHECKERS = {
 
   *"complete copy"(history) {
     const { readyCopies, writes, plan } = history;
-    for (const { call, contents, available } of readyCopies) {
+    for (const { call, contents, available, kept } of readyCopies) {
       for (const write of lastWrites(writes)) {
         if (mayHaveExpired(history, write, call.settledMs ?? Infinity)) continue;
+        if (mayBeDestroyed(history, write)) continue;
         const isDue =
           plan.level === "database"
             ? (write.call.settledMs as number) < call.calledMs
-            : write.value !== undefined && available.includes(write.key);
+            : write.value !== undefined && [...available, ...kept].includes(write.key);
         if (isDue && contents.get(write.key) !== write.value)
           yield `${nameOf(call)} resolved without ${nameOf(write.call)}`;
       }
@@ -88,10 +90,30 @@ const CHECKERS = {
     const { finalCopies, writes, plan, readMs } = history;
     for (const write of lastWrites(writes)) {
       const { key, value, call, isOrphaned } = write;
-      if (mayHaveExpired(history, write, readMs)) continue;
+      if (mayHaveExpired(history, write, readMs) || mayBeDestroyed(history, write)) continue;
       if (isOrphaned && plan.level !== "database") continue;
       const copy = finalCopies.find(({ contents }) => contents.get(key) !== value);
       if (copy !== undefined) yield `${copy.instance} lacks ${nameOf(call)}, of the key ${key}`;
+    }
+  },
+
+  *"destroyed writes stay deleted"(history) {
+    const { destructions, finalCopies, readyCopies, plan } = history;
+    // Otherwise the only disks with the deletions can be on machines that are down.
+    const isAlwaysKnown = plan.level === "database" || plan.isCareful || !plan.diskMs;
+    for (const destruction of destructions) {
+      const later = readyCopies.filter(
+        ({ call }) => isAlwaysKnown && call.calledMs >= (destruction.call.settledMs ?? Infinity),
+      );
+      const copies = [
+        ...later.map(({ call, contents }) => ({ instance: nameOf(call), contents })),
+        ...finalCopies,
+      ];
+      for (const { key, call } of destroyedWrites(history, destruction)) {
+        const copy = copies.find(({ contents }) => contents.has(key));
+        if (copy !== undefined)
+          yield `${copy.instance} has ${nameOf(call)}, of the key ${key}, after ${nameOf(destruction.call)}`;
+      }
     }
   },
 
@@ -118,7 +140,9 @@ const CHECKERS = {
   *"linearizable updates"(history) {
     const { level, isCareful } = history.plan;
     if (level !== "database" && !(isCareful && (level === "quorum" || !history.hasCrash))) return;
-    const illegal = firstIllegalCall(updatesOf(history));
+    const updates = updatesOf(history);
+    const { deletions, unordered } = destructionsAmong(history, updates);
+    const illegal = firstIllegalCall([...updates, ...deletions], unordered);
     if (illegal !== undefined) yield `no order explains ${JSON.stringify(illegal)}`;
   },
 

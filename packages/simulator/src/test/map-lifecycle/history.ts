@@ -33,12 +33,26 @@ export interface SeenWrite {
   isOrphaned: boolean;
 }
 
+export interface SeenDestruction {
+  readonly call: PublicCall;
+  /** The writes that had been acknowledged at the call. */
+  readonly earlier: readonly SeenWrite[];
+  /** The writes that the calling instance had at the call. */
+  readonly seen: readonly SeenWrite[];
+  /** When the call settled or its process was killed, and the number of writes until then. */
+  end?: { readonly atMs: number; readonly writes: number };
+  /** Whether the operator has removed every replica that was known to have the deletions. */
+  isOrphaned: boolean;
+}
+
 /** The contents of a replica when `ready()` resolved. */
 interface ReadyCopy {
   readonly call: PublicCall;
   readonly contents: MapContents;
   /** The keys that all ready replicas had at the call, if one of those replicas is still open. */
   readonly available: readonly string[];
+  /** The keys that the cluster must still have, whether or not an instance has the map open. */
+  readonly kept: readonly string[];
 }
 
 interface FinalCopy {
@@ -51,6 +65,7 @@ export class LifecycleHistory {
   readonly plan: LifecyclePlan;
   readonly calls: PublicCall[] = [];
   readonly writes: SeenWrite[] = [];
+  readonly destructions: SeenDestruction[] = [];
   readonly updates: (Pick<Call, "key" | "f" | "value" | "seen"> & { call: PublicCall })[] = [];
   /** When the watcher of a ready replica last got each key. */
   readonly arrivedMs: Map<string, number> = new Map();

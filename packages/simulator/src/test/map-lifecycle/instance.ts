@@ -5,7 +5,13 @@
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import type { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
 import type { VirtualCluster } from "../../programs/index.ts";
-import type { LifecycleHistory, PublicCall, SeenError, SeenWrite } from "./history.ts";
+import type {
+  LifecycleHistory,
+  PublicCall,
+  SeenDestruction,
+  SeenError,
+  SeenWrite,
+} from "./history.ts";
 import { LIVES_MS } from "./plan.ts";
 import type { UpdateVerb, WriteVerb } from "./plan.ts";
 
@@ -32,6 +38,8 @@ interface Handle {
   readonly map: ReplicatedMap<number>;
   /** What the watcher was told, including deletions. */
   readonly watched: Map<string, number | undefined>;
+  /** The calls of `destroy()` that began while this replica was ready. */
+  readonly witnessed: Set<SeenDestruction>;
   isReady: boolean;
   isClosed: boolean;
 }
@@ -45,6 +53,7 @@ export class LifecycleInstance {
   #handle: Handle | undefined;
   #hasLeft = false;
   #mapClose: PublicCall | undefined;
+  #destruction: SeenDestruction | undefined;
   readonly #calls: PublicCall[] = [];
   readonly #cluster: VirtualCluster;
   readonly #history: LifecycleHistory;
@@ -67,6 +76,11 @@ export class LifecycleInstance {
     return this.state === "running" && this.#handle?.isClosed === false ? this.#handle : undefined;
   }
 
+  /** Until `destroy()` settles, `node.map()` returns the object that the call is about to close. */
+  get isDestroying(): boolean {
+    return this.#destruction !== undefined;
+  }
+
   async start(): Promise<void> {
     await this.#call("start", "", () => this.node.start()).settled;
     if (this.state === "starting") this.state = "running";
@@ -76,11 +90,24 @@ export class LifecycleInstance {
     this.#call("join", machine, async () => void (await this.node.join(machine)));
   }
 
-  /** @param sources the instances with a ready replica */
-  open(sources: readonly LifecycleInstance[], plant?: PlantedMapBug): void {
+  /**
+   * @param sources the instances with a ready replica
+   * @param keptKeys returns the keys that the cluster must have at that moment
+   */
+  open(
+    sources: readonly LifecycleInstance[],
+    keptKeys: () => string[],
+    plant?: PlantedMapBug,
+  ): void {
     const map = this.node.map<number>("data", MAP_OPTIONS[this.#history.plan.level]);
     plant?.(map, this.node.name);
-    const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
+    const handle: Handle = {
+      map,
+      watched: new Map(map),
+      witnessed: new Set(),
+      isReady: false,
+      isClosed: false,
+    };
     this.#handle = handle;
     const { writes, arrivedMs, loadedMs } = this.#history;
     map.watch(({ key, value }) => {
@@ -105,7 +132,7 @@ export class LifecycleInstance {
       handle.isReady = true;
       if (!isCopied || this.replica !== handle) return;
       const available = sources.some(({ replica }, i) => replica === replicas[i]) ? common : [];
-      this.#history.readyCopies.push({ call, contents: new Map(map), available });
+      this.#history.readyCopies.push({ call, contents: new Map(map), available, kept: keptKeys() });
     });
   }
 
@@ -113,6 +140,31 @@ export class LifecycleInstance {
     const handle = this.#handle as Handle;
     handle.isClosed = true;
     this.#mapClose = this.#call("map.close", "", () => handle.map.close()).call;
+  }
+
+  /** @param witnesses the instances with a ready replica */
+  async destroyMap(witnesses: readonly LifecycleInstance[]): Promise<void> {
+    const handle = this.#handle as Handle;
+    const { writes, destructions } = this.#history;
+    const earlier = writes.filter(({ call }) => call.outcome === "resolved");
+    const seen = earlier.filter((write) => this.has(write));
+    const { call, settled } = this.#call("destroy", "", () => handle.map.destroy());
+    const destruction = { call, earlier, seen, isOrphaned: false };
+    destructions.push(destruction);
+    for (const { replica } of witnesses) replica?.witnessed.add(destruction);
+    handle.isClosed = true;
+    this.#destruction = destruction;
+    await settled;
+    this.#endDestruction();
+    if (call.outcome !== "rejected" || this.state !== "running") return;
+    call.wasOpen = true;
+    this.closeMap();
+  }
+
+  #endDestruction(): void {
+    if (this.#destruction === undefined) return;
+    this.#destruction.end = { atMs: this.#cluster.now(), writes: this.#history.writes.length };
+    this.#destruction = undefined;
   }
 
   /** Returns whether there was a map, and a key to delete. */
@@ -178,6 +230,7 @@ export class LifecycleInstance {
   #exit(): void {
     if (this.state === "exited") return;
     this.state = "exited";
+    this.#endDestruction();
     void this.#cluster.kill(this.node.name);
   }
 

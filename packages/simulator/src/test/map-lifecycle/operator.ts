@@ -114,6 +114,9 @@ class Operator {
         return this.#all.map((one) => this.#closeMap(one)).includes(true);
       case "reopen":
         return this.#closeMap(instance) && this.#canFindData(instance) && this.#open(instance);
+      case "destroy":
+      case "destroy and reuse":
+        return this.#destroy(instance, verb === "destroy" ? undefined : id);
       case "join":
         instance.join(machines[id % machines.length] as string);
         return true;
@@ -198,15 +201,25 @@ class Operator {
   /** @param together the machines that open the map in this step */
   #open(instance: LifecycleInstance, together: readonly string[] = []): boolean {
     if (instance.state !== "running" || instance.replica !== undefined) return false;
+    if (instance.isDestroying) return false;
     // The data may be only on the disk of a machine that is down.
     if (this.#plan.isCareful && this.#ready.length === 0 && !this.#areAllRunning) return false;
     const { name } = instance.node;
     if (this.#ready.length === 0 && this.#lacksLastReplica(name, together))
       this.#areTokensValid = false;
     this.#closedMs.delete(name);
-    instance.open(this.#ready, this.#plant);
+    instance.open(this.#ready, () => this.#keptKeys(), this.#plant);
     this.#changedMs = this.#cluster.now();
     return true;
+  }
+
+  /** A later crash could excuse the loss of a quiet map, so each copy in a calm cluster is checked. */
+  #keptKeys(): string[] {
+    const calmMs = this.#cluster.now() - CALM_MS / 2;
+    if (!this.#areAllRunning || this.#all.some(({ startedMs }) => startedMs > calmMs)) return [];
+    return this.#history.writes
+      .filter(({ call, isOrphaned }) => !isOrphaned && call.calledMs <= calmMs)
+      .map(({ key }) => key);
   }
 
   /** Replicas that close at about the same time can leave the ring in any order. */
@@ -245,9 +258,32 @@ class Operator {
     return this.#plan.isCareful && this.#plan.level === "quorum" && !this.#hasDisks;
   }
 
-  #closeMap(instance: LifecycleInstance): boolean {
+  #canCloseMap(instance: LifecycleInstance): boolean {
     if (instance.replica === undefined) return false;
-    if (!this.#canRemove(instance) && !(this.#hasDisks && this.#areAllRunning)) return false;
+    return this.#canRemove(instance) || (this.#hasDisks && this.#areAllRunning);
+  }
+
+  /**
+   * An instance without the map opens it for the call, and does not wait for `ready()`.
+   * @param nextId the number that the instance writes to the same name as soon as the call settles
+   */
+  #destroy(instance: LifecycleInstance, nextId: number | undefined): boolean {
+    if (this.#canFindData(instance)) this.#open(instance);
+    if (!this.#canCloseMap(instance)) return false;
+    this.#noteClosing(instance);
+    this.#changedMs = this.#cluster.now();
+    void instance.destroyMap(this.#ready).then(() => {
+      if (instance.state !== "running" || !instance.isObserved) return;
+      this.#changedMs = this.#cluster.now();
+      this.#closedMs.set(instance.node.name, this.#changedMs);
+      if (nextId !== undefined && this.#canFindData(instance) && this.#open(instance))
+        this.#write(instance, "set", nextId);
+    });
+    return true;
+  }
+
+  #closeMap(instance: LifecycleInstance): boolean {
+    if (!this.#canCloseMap(instance)) return false;
     this.#noteClosing(instance);
     instance.closeMap();
     this.#changedMs = this.#cluster.now();
@@ -324,6 +360,11 @@ class Operator {
       if (isCalm && now - write.call.calledMs >= FRESHNESS_MS) continue;
       write.isOrphaned ||= !all.some((one) => one.has(write));
     }
+    for (const destruction of this.#history.destructions) {
+      const { end } = destruction;
+      if (isCalm && end !== undefined && now - end.atMs >= FRESHNESS_MS) continue;
+      destruction.isOrphaned ||= !all.some(({ replica }) => replica?.witnessed.has(destruction));
+    }
   }
 
   /** Starts all machines, opens all replicas, and uses each replica once more. */
@@ -338,6 +379,9 @@ class Operator {
     await this.#start(this.#plan.machines);
     for (const instance of this.#all) this.#open(instance);
     await this.#wait(isSettled);
+    // An instance that was still destroying the map could not open it.
+    if (this.#all.map((instance) => this.#open(instance)).includes(true))
+      await this.#wait(isSettled);
     await this.#cluster.sleep(FAILOVER_MS);
     if (history.clockSteps.length > 0) await this.#correctClocks();
     history.steadyMs = this.#cluster.now();

@@ -18,6 +18,7 @@ const GRACEFUL = [
   "restart all",
 ] as const;
 const CRASHES = ["stop", "kill", "kill and restart", "kill all"] as const;
+const DESTRUCTIONS = ["destroy", "destroy", "destroy and reuse"] as const;
 /** The times to live of the writes that only plans with wrong clocks have. */
 export const LIVES_MS = {
   "set for seconds": 2000,
@@ -38,13 +39,18 @@ export const CLOCK_ERRORS_MS = {
 const CLOCK_STREAM = 217;
 /** In this random stream, the seeds that once failed without a quiet tenant draw none. */
 const TENANT_STREAM = 125;
+/** In this random stream, the seeds that once failed without `destroy()` draw none. */
+const DESTRUCTION_STREAM = 220;
 /** Longer than the detection of a crash and the copy to a new spare replica. */
 export const CALM_MS = 30_000;
 
 export type ClockVerb = keyof typeof CLOCK_ERRORS_MS;
 export type WriteVerb = (typeof WRITES)[number] | keyof typeof LIVES_MS;
 export type UpdateVerb = (typeof UPDATES)[number];
-type LifecycleVerb = "open" | "start" | (typeof GRACEFUL | typeof CRASHES)[number];
+type LifecycleVerb =
+  | "open"
+  | "start"
+  | (typeof GRACEFUL | typeof CRASHES | typeof DESTRUCTIONS)[number];
 
 export interface LifecycleStep {
   /** Unique in its plan. A write stores this number. */
@@ -107,6 +113,7 @@ export function planLifecycle(seed: number): LifecyclePlan {
   const withTenant = opensAtStart
     ? steps
     : withQuietTenant(steps, machines, new Sfc32(seed, TENANT_STREAM));
+  const withClocks = withWrongClocks(withTenant, machines, new Sfc32(seed, CLOCK_STREAM));
   return {
     seed,
     level,
@@ -117,7 +124,7 @@ export function planLifecycle(seed: number): LifecyclePlan {
     hasDiscovery: rng.below(3) > 0,
     opensAtStart,
     isCareful: level !== "database" && rng.below(3) > 0,
-    steps: withWrongClocks(withTenant, machines, new Sfc32(seed, CLOCK_STREAM)),
+    steps: withDestructions(withClocks, machines, new Sfc32(seed, DESTRUCTION_STREAM)),
   };
 }
 
@@ -147,6 +154,29 @@ function withQuietTenant(
     add(CALM_MS, machine, pick(["restart", "restart", "kill and restart"] as const));
   add(CALM_MS, pick(machines), "open");
   return [...steps, ...later];
+}
+
+/** Adds up to three calls of `destroy()` to a third of the plans. Half of the calls overlap no step. */
+function withDestructions(
+  basic: readonly LifecycleStep[],
+  machines: readonly string[],
+  rng: Sfc32,
+): readonly LifecycleStep[] {
+  if (rng.below(3) > 0) return basic;
+  const pick = <T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
+  const steps = [...basic];
+  for (let left = 1 + rng.below(3); left > 0; left--) {
+    const gapMs = pick([0, 30, 3000, 3000]);
+    const verbs = [pick(DESTRUCTIONS), pick(["open", "set", "add"] as const)];
+    const added = verbs.map((verb, i) => ({
+      id: steps.length + i + 1,
+      afterMs: gapMs,
+      machine: pick(machines),
+      verb,
+    }));
+    steps.splice(1 + rng.below(steps.length), 0, ...added);
+  }
+  return steps;
 }
 
 /** Adds steps of clocks, and keys that expire, to a third of the plans. */
