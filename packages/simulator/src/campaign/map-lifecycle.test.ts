@@ -53,6 +53,8 @@ const SLOW_CLOCK = 43;
 const EARLY_EXPIRY = 199;
 /** With this seed, instances that start together each see another one importing a durable map. */
 const JOINT_IMPORT = 498;
+/** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
+const SPARE_TAKEN_OVER = [5_100_293, 5_100_541];
 
 test.each(
   seeds(24, 1000, [
@@ -63,6 +65,7 @@ test.each(
     SLOW_CLOCK,
     EARLY_EXPIRY,
     JOINT_IMPORT,
+    ...SPARE_TAKEN_OVER,
   ]),
 )("the history of seed %i keeps all guarantees", (seed) => {
   return expectGuarantees(planLifecycle(seed));
