@@ -54,7 +54,7 @@ const EARLY_EXPIRY = 199;
 /** With this seed, instances that start together each see another one importing a durable map. */
 const JOINT_IMPORT = 498;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
-const SPARE_TAKEN_OVER = [5_100_293, 5_100_541];
+const SPARE_TAKEN_OVER = [5_100_293, 5_100_541, 5_100_803, 5_100_807, 5_100_832];
 
 test.each(
   seeds(24, 1000, [
