@@ -319,8 +319,11 @@ it.each([
     expect(await command(0, kind, "destroy", name)).toEqual(said(`${name} is destroyed\n`));
     expect(count()).toBe(0);
     expect((await command(0, kind, read, name)).status).toBe(0);
+    const listed = async () => JSON.stringify(await command(1, "kv", "list", "--json"));
+    expect(await listed()).not.toContain(name);
     await command(0, kind, verb, name, ...rest, "--copies", "1");
     expect(count()).toBe(1);
+    expect(await listed()).toContain(name);
   },
 );
 

@@ -61,7 +61,7 @@ export type ApiNode = MemberNode &
   StateNode &
   SerfNode &
   HeldNode &
-  Pick<HearsayNode, "events" | "name"> & { readonly keys: NodeKeyring };
+  Pick<HearsayNode, "events" | "name" | "heldMaps"> & { readonly keys: NodeKeyring };
 
 export interface ApiOptions {
   /** Called when a request has made the node leave, before the response is sent. */

@@ -170,6 +170,10 @@ export class FakeNode implements ApiNode {
     return Promise.resolve(false);
   }
 
+  heldMaps(): [] {
+    return [];
+  }
+
   maps(): [] {
     return [];
   }

@@ -1148,7 +1148,7 @@ export class HearsayNode<Metadata = unknown> {
    * @internal Lets the agent create the views of maps one at a time, because each view lists all
    * replicas.
    */
-  heldMaps(): { readonly name: string; view(): MapView }[] {
+  heldMaps(): { readonly name: string; readonly isDestroyed: boolean; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];
   }
 

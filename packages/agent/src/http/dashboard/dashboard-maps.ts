@@ -111,6 +111,7 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
 
 function* sizesOf(node: BrowsedNode): Generator<HeldMapJson | undefined> {
   for (const held of node.heldMaps()) {
+    if (held.isDestroyed) continue;
     const { name, kind, keys, bytes, holders, isDurable }: MapView = held.view();
     const shown = kind === "set" || kind === "counter" ? kind : "map";
     yield { name, kind: shown, keys, bytes, copies: holders.length + 1, isDurable };

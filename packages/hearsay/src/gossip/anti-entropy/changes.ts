@@ -154,7 +154,7 @@ export class Changes {
     const isRefused = (): boolean => {
       this.#merge(store, delta, context);
       if (this.#parts.stores.get(store) === undefined) return false;
-      const answer = this.#answerTo({ store, delta, ticket: NO_TICKET }, context);
+      const answer = this.#answerTo({ store, delta, ticket: NO_TICKET }, context, true);
       return answer.type === "declined" && !answer.isEnding;
     };
     this.multicasts.onMulticast(multicast, from, isRefused, context);
@@ -312,9 +312,10 @@ export class Changes {
   #answerTo(
     { store, delta, ticket }: Pick<Offer, "store" | "delta" | "ticket">,
     context: InputContext,
+    isForAll = false,
   ): Confirmed | Declined {
     const copies = this.#parts.stores.get(store)?.store.copies;
-    const replica = guarded(context, () => copies?.confirm(bytesOf(delta), context.now));
+    const replica = guarded(context, () => copies?.confirm(bytesOf(delta), context.now, isForAll));
     if (replica === undefined) return { type: "declined", store, ticket, isEnding: false };
     if (copies?.isEnding === true) return { type: "declined", store, ticket, isEnding: true };
     return { type: "confirmed", store, ticket, replica: replica };

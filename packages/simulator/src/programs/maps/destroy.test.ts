@@ -180,6 +180,34 @@ test("a snapshot from before the call does not bring a destroyed map back", asyn
   });
 });
 
+test.for([
+  ["crash", false],
+  ["crash", true],
+  ["close", true],
+] as const)(
+  "a destroyed map stays empty after a %s of all nodes (a closed replica's snapshot: %s)",
+  async ([end, isKept]) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const options = { maps: { snapshots: "data" } };
+    await cluster.run(async () => {
+      const [a, b] = await pair(cluster, options);
+      await Promise.all([a.map("x").ready(), b.map("x").ready()]);
+      await a.map("x").set("k", 1);
+      await cluster.sleep("40s");
+      if (isKept) await b.map("x").close({ keepSnapshot: true });
+      else await b.map("x").set("just saved", 1);
+      await cluster.sleep("100ms");
+      await a.map("x").destroy();
+      if (end === "close") await Promise.all([a.close(), b.close()]);
+      else await Promise.all([cluster.kill("a"), cluster.kill("b")]);
+      const maps = (await pair(cluster, options)).map((node) => node.map("x"));
+      await Promise.all(maps.map((map) => map.ready()));
+      await cluster.sleep("5s");
+      expect(maps.map(({ size }) => size)).toEqual([0, 0]);
+    });
+  },
+);
+
 test.each(["map", "counter"])(
   "the spare of a destroyed %s is empty, and then leaves",
   async (kind) => {

@@ -29,13 +29,14 @@ import type { BackupNode } from "./map-backup-routes.ts";
 import { MapChanges } from "./map-changes.ts";
 import { mapKeyRoutes } from "./map-key-routes.ts";
 import { kindQuery, OPEN_ERRORS, policyQuery } from "./map-queries.ts";
-import { isMapOpen, mapOf, readyMap } from "./opened-maps.ts";
+import { isMapOpen, listedMaps, mapOf, readyMap } from "./opened-maps.ts";
+import type { ListingNode } from "./opened-maps.ts";
 import { actionRoute, eventsRoute, readingRoute } from "../../server/route.ts";
 import type { Route } from "../../server/route.ts";
 import { scanEntries } from "./scanned-entries.ts";
 import type { StreamSlots } from "../../server/stream-slots.ts";
 
-export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[] {
+export function mapRoutes(node: BackupNode & ListingNode, slots: StreamSlots): readonly Route[] {
   return [
     readingRoute({
       method: "GET",
@@ -44,7 +45,7 @@ export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[
       role: "read",
       summary: "the open maps",
       answer: mapsSchema,
-      handle: () => ({ maps: node.maps() as MapJson[] }),
+      handle: () => ({ maps: listedMaps(node) as MapJson[] }),
     }),
     readingRoute({
       method: "GET",

@@ -16,10 +16,17 @@ export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap" | "local">;
 /** The part of a node that the map routes use. */
 export type MapNode = Pick<HearsayNode, "map"> & OpenedNode;
 
+export type ListingNode = Pick<HearsayNode, "heldMaps">;
+
 type Conflict = MapOptions<unknown>["conflict"];
 
 /** How long a read waits for the first load of a durable map: the default timeout of a write. */
 const LOAD_TIMEOUT_MS = 10_000;
+
+/** Omits destroyed maps, which an agent holds only for their tombstones. */
+export function listedMaps(node: ListingNode): MapView[] {
+  return node.heldMaps().flatMap((held) => (held.isDestroyed ? [] : held.view()));
+}
 
 export function isMapOpen(node: OpenedNode, name: string): boolean {
   return node.maps().some((map) => map.name === name);

@@ -321,8 +321,15 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       // A counter's marker covers the current second, in which a new replica must not begin a sum.
       if (this.ports.kind === "counter")
         await new Promise<void>((resolve) => this.ports.after(SECOND_MS, resolve));
-      await this.closeNow({});
+      // The snapshot has the marker, which other replicas save only after their interval.
+      await this.closeNow(this.#table === undefined ? { keepSnapshot: true } : {});
     });
+  }
+
+  /** @internal Whether the replica has the marker of `destroy`, and no values. */
+  get isDestroyed(): boolean {
+    const { store } = this;
+    return store?.isEmpty === true && store.map.rowsAt(store.kind.destruction.key).length > 0;
   }
 
   /** @internal Resolves when the calls that wait for a schema have run. */

@@ -71,6 +71,18 @@ test("deltas are not joined beyond `maxDeltaRows`", () => {
   expect(store.copies.join(deltas)).toHaveLength(3);
 });
 
+test.each([
+  ["confirms", undefined, "a"],
+  ["with a partial copy declines", "lost", undefined],
+] as const)("a first replica %s an offer without rows after its search", (_title, gap, answer) => {
+  const scene = new Scene();
+  const { store, comparison } = scene.node("a", {}, true);
+  const empty = store.codec.writeDelta({ context: [], rows: [], floor: 0 });
+  expect(store.copies.confirm(empty, scene.turn.now)).toBeUndefined();
+  comparison.search.end(scene.turn, 0, gap);
+  expect(store.copies.confirm(empty, scene.turn.now)).toBe(answer);
+});
+
 test("a counter has a value, and no keys", () => {
   const { scene, node, store } = writerOf(kindOf("counter"));
   scene.write(node, "", 5);

@@ -38,6 +38,10 @@ export class Search {
     return this.searching.size;
   }
 
+  get hasEndedWithoutGap(): boolean {
+    return this.isWanted && !this.isActive && this.gap === undefined;
+  }
+
   /** Records that a peer is also searching. Returns whether that is new information. */
   met(node: string): boolean {
     const known = this.searching.size;
