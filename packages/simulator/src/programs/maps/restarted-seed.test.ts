@@ -63,6 +63,21 @@ describe.for(["createNode", "createGossip"] as const)("with %s", (kind) => {
     });
   });
 
+  test.for([0, 8, 16, 30])(
+    "a node has the data if its seed restarts %i ms after the join has begun",
+    async (ms) => {
+      const { cluster, read, fill } = scene();
+      await cluster.run(async () => {
+        await fill("abc");
+        const joining = read("new");
+        await cluster.sleep(ms);
+        await cluster.kill("a");
+        const nodes = await Promise.all([read("a"), joining]);
+        expect(nodes.map(({ price }) => price)).toEqual([3, 3]);
+      });
+    },
+  );
+
   test("seeds that restart together have the data", async () => {
     const { cluster, read, fill } = scene(["a", "b"]);
     await cluster.run(async () => {
