@@ -137,6 +137,27 @@ describe("a spare", () => {
       expect(a.map("m").view().holders).toEqual([other]);
     }));
 
+  test.each([{}, { snapshots: "data" }])(
+    "stays without a report until a replica confirms its hand-over: %j",
+    (maps) =>
+      scenario(async (cluster) => {
+        const [a] = await cluster.form(["a", "b", "c"], { maps });
+        await write(a);
+        await cluster.sleep("5s");
+        const [spare, other] = a.map("m").view().holders[0] === "b" ? ["b", "c"] : ["c", "b"];
+        const troubles = troublesOf(cluster.node(spare));
+        await read(cluster.node(other));
+        await cluster.sleep("9500ms");
+        cluster.partition([spare], ["a", other]);
+        await cluster.sleep("2s");
+        cluster.repair();
+        await cluster.sleep("5s");
+        expect([troubles, a.map("m").view().holders.length]).toEqual([[], 2]);
+        await cluster.sleep("15s");
+        expect([troubles, a.map("m").view().holders]).toEqual([[], [other]]);
+      }),
+  );
+
   test("leaves when its last tombstone is forgotten", () =>
     scenario(async (cluster) => {
       const [a] = await cluster.form(["a", "b"], { maps: { forgetAfterMs: 120_000 } });
