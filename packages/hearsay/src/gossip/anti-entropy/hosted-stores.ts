@@ -9,6 +9,7 @@ import { utf8Size } from "../../core/codec/index.ts";
 import {
   HearsayError,
   LazyMap,
+  LazySet,
   optionError,
   restoreState,
   saveState,
@@ -44,6 +45,9 @@ export class HostedStores {
   /** The index of the store that is compared first in the next round. */
   private next = 0;
   #names: readonly string[] | undefined;
+  /** The stores whose checksum may be outdated. After a restore, these are all stores. */
+  readonly #used = new LazySet<StoreRow>();
+  #closedCount = 0;
 
   constructor(make: StoreMaker, maxStores: number) {
     this.#make = make;
@@ -60,6 +64,11 @@ export class HostedStores {
 
   get size(): number {
     return this.rows.size;
+  }
+
+  /** A number that changes whenever a store closes. */
+  get closedCount(): number {
+    return this.#closedCount;
   }
 
   get(store: string): StoreRow | undefined {
@@ -90,13 +99,31 @@ export class HostedStores {
     }
     const spec: StoreSpec = { store, kind, options };
     this.rows.set(store, new StoreRow(spec, this.#make(spec)));
+    this.markUsed(store);
     this.#names = undefined;
   }
 
   close(store: string): void {
-    this.rows.get(store)?.store.close?.();
+    const row = this.rows.get(store);
+    if (row === undefined) return;
+    row.store.close?.();
     this.rows.delete(store);
+    this.#used.delete(row);
+    this.#closedCount++;
     this.#names = undefined;
+  }
+
+  /** Records that the contents or the replicas of a store may change. */
+  markUsed(store: string): void {
+    const row = this.rows.get(store);
+    if (row !== undefined) this.#used.add(row);
+  }
+
+  /** Returns the stores that were marked as used since the previous call. */
+  takeUsed(): StoreRow[] {
+    const used = [...this.#used];
+    this.#used.clear();
+    return used;
   }
 
   /** Returns the next stores to compare in rotation, at most `count` of them. */

@@ -24,6 +24,7 @@ import type { InputContext } from "./input-context.ts";
 import type { Change, Summary } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { Searches } from "./searches.ts";
+import { SharedStores, StoreGroup } from "./shared-stores.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
 
 /**
@@ -59,6 +60,7 @@ export class Summaries {
   readonly #parts: AntiEntropyParts;
   /** A store that is still searching for a replica to copy chooses its own partners. */
   readonly #searches: Searches;
+  readonly #shared: SharedStores;
   /** The peers that have been sent a summary in the current rotation, which covers their stores. */
   private readonly covered = new LazySet<PeerId>();
   /** For each peer that shares many stores, the time at which all checksums were last equal. */
@@ -71,10 +73,11 @@ export class Summaries {
   constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;
     this.#searches = searches;
+    this.#shared = new SharedStores(parts.stores, parts.replicas);
   }
 
   round(context: InputContext): void {
-    const { replicas, stores, compare } = this.#parts;
+    const { stores, compare } = this.#parts;
     const busy = new Map<string, number>();
     for (const [store, bytes] of this.changedBytes) {
       if (bytes >= BUSY_BYTES) busy.set(store, (this.busy.get(store) ?? 0) + 1);
@@ -84,22 +87,24 @@ export class Summaries {
     const hasWaited = (store: string): boolean => (busy.get(store) ?? 0) >= BUSY_ROUNDS;
     let sent = 0;
     const isCovered = (peer: PeerId): boolean => this.covered.has(peer);
+    this.#shared.refresh(context.now);
     for (const row of stores.all) {
-      const listed = row.checksum.refresh(replicas, context.now);
+      const listed = row.checksum.replicas;
       if (listed.length === 0 || listed.some(isCovered)) continue;
       const { store } = row.spec;
       if (this.#searches.has(store) || (busy.has(store) && !hasWaited(store))) continue;
       if (sent++ === MAX_SUMMARIES) return;
       const peer = this.#partnerOf(store, context.rng);
-      const shared = this.#sharedWith(peer, context.now);
+      const shared = this.#sharedWith(peer);
       this.covered.add(peer);
       this.#send(this.#sumsOf(shared, 1), peer, context);
-      const due = shared.filter(({ spec, checksum }) => {
-        return checksum.isDue || (busy.size > 0 && hasWaited(spec.store));
-      });
+      const isDue = ({ spec, checksum }: StoreRow): boolean =>
+        checksum.isDue || (busy.size > 0 && hasWaited(spec.store));
+      const due = shared.due > 0 || busy.size > 0 ? shared.rows.filter(isDue) : [];
       const chosen = namesOf(this.#some(due, context.rng));
       for (const name of chosen) if (busy.has(name)) busy.set(name, 0);
       compare(chosen, peer, context);
+      if (shared.rows.length === stores.size || this.#hasCoveredAll()) break;
     }
     this.covered.clear();
   }
@@ -119,17 +124,13 @@ export class Summaries {
     const { time, wallMs: ownMs } = turn("", context);
     time?.onReading(peers.nameOf(peer), summary, ownMs, context.now);
     if (!throttled.mayAnswer(context.effects)) return;
-    const shared = this.#sharedWith(peer, context.now);
-    const own = this.#sumsOf(shared, buckets);
-    const [equal, different]: [StoreRow[], StoreRow[]] = [[], []];
-    for (const row of shared) {
-      const at = 2 * bucketOf(row, buckets);
-      (own[at] === sums[at] && own[at + 1] === sums[at + 1] ? equal : different).push(row);
-    }
+    this.#shared.refresh(context.now);
+    const shared = this.#sharedWith(peer);
+    const [equal, different] = this.#split(shared, sums);
     for (const { spec, comparison } of this.#some(equal, context.rng)) {
       comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, context));
     }
-    if (different.length === 0 && shared.length > config.storesPerRound) {
+    if (different.length === 0 && shared.rows.length > config.storesPerRound) {
       this.agreedAt.set(peer, context.now);
     }
     if (buckets > 1 || different.length <= 2) {
@@ -137,7 +138,7 @@ export class Summaries {
       return compare(namesOf(this.#likelyToDiffer(calm, peer, context.rng)), peer, context);
     }
     // With this many buckets, the checksums take as many bytes as the comparisons of one bucket.
-    const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
+    const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.rows.length));
     const max = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
     this.#send(this.#sumsOf(shared, Math.min(best, max, MAX_BUCKETS)), peer, context);
   }
@@ -149,20 +150,35 @@ export class Summaries {
     return group[rng.below(group.length)] as PeerId;
   }
 
-  #sharedWith(peer: PeerId, now: Instant): StoreRow[] {
-    const { replicas, stores } = this.#parts;
-    const shared: StoreRow[] = [];
-    const isSearching = this.#searches.size > 0;
-    for (const row of stores.all) {
-      if (!row.checksum.refresh(replicas, now).includes(peer)) continue;
-      if (!isSearching || !this.#searches.has(row.spec.store)) shared.push(row);
-    }
-    return shared;
+  #sharedWith(peer: PeerId): StoreGroup {
+    const group = this.#shared.with(peer);
+    if (this.#searches.size === 0) return group;
+    return new StoreGroup(group.rows.filter(({ spec }) => !this.#searches.has(spec.store)));
   }
 
-  #sumsOf(rows: readonly StoreRow[], buckets: number): number[] {
+  /** Whether the current rotation has covered every member, so that no store is left. */
+  #hasCoveredAll(): boolean {
+    const { replicas } = this.#parts;
+    if (!replicas.hasAtMost(this.covered.size)) return false;
+    return replicas.candidates().every((peer) => this.covered.has(peer));
+  }
+
+  /** Returns the stores in the buckets whose checksums are equal, and the other stores. */
+  #split(group: StoreGroup, sums: readonly number[]): [readonly StoreRow[], readonly StoreRow[]] {
+    const buckets = sums.length / 2;
+    const own = this.#sumsOf(group, buckets);
+    const isEqual = (bucket: number): boolean =>
+      own[2 * bucket] === sums[2 * bucket] && own[2 * bucket + 1] === sums[2 * bucket + 1];
+    if (buckets === 1) return isEqual(0) ? [group.rows, []] : [[], group.rows];
+    const [equal, different]: [StoreRow[], StoreRow[]] = [[], []];
+    for (const row of group.rows) (isEqual(bucketOf(row, buckets)) ? equal : different).push(row);
+    return [equal, different];
+  }
+
+  #sumsOf(group: StoreGroup, buckets: number): number[] {
+    if (buckets === 1) return [group.high, group.low];
     const sums = Array.from({ length: 2 * buckets }, () => 0);
-    for (const row of rows) {
+    for (const row of group.rows) {
       const { high, low } = row.checksum;
       const at = 2 * bucketOf(row, buckets);
       sums[at] = ((sums[at] as number) + high) >>> 0;
