@@ -64,6 +64,25 @@ test.each(Object.entries(KINDS))(
   },
 );
 
+test("an isolated node with snapshots destroys a map that it never had", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const options = { discovery: "auto", maps: { snapshots: "data" } } as const;
+  const [a, , , d] = await cluster.form(["a", "b", "c", "d"], options);
+  await cluster.run(
+    async () => {
+      await a.map("x").set("k", 1);
+      await cluster.sleep("5s");
+      cluster.partition(["a", "b", "c"], ["d"]);
+      await cluster.sleep("1m");
+      await d.map("x").destroy();
+      cluster.repair();
+      await cluster.sleep("1m");
+      expect(a.map("x").size).toBe(0);
+    },
+    { within: "1h" },
+  );
+});
+
 test("watchers see only the deletions of keys, and no key destroys a map", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.form(["a", "b"]);

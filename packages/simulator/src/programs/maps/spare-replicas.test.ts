@@ -51,6 +51,31 @@ describe("a map that no program has open", () => {
     }),
   );
 
+  test("survives new disks after a lone node with snapshots has closed it", () =>
+    scenario(async (cluster) => {
+      const options = { node: { maps: { snapshots: "data" } } };
+      const app = new VirtualDeployment(cluster, (node) => node.ready(), options);
+      await app.scale(1);
+      const first = app.nodes[0] as HearsayNode;
+      await write(first);
+      await first.map("m").close();
+      await app.scale(3);
+      await app.roll();
+      expect(await read(app.nodes[0] as HearsayNode)).toBe(1);
+    }));
+
+  test("is on disk when map.close() resolves on a lone node", () =>
+    scenario(async (cluster) => {
+      const [a] = await cluster.form(["a"], { maps: { snapshots: "data" } });
+      await write(a);
+      await cluster.sleep("1s");
+      await write(a, "m", 2);
+      await a.map("m").close();
+      await cluster.kill("a");
+      await cluster.restart("a");
+      expect(await read(cluster.node("a"))).toBe(2);
+    }));
+
   test("survives one crash at a time", () =>
     scenario(async (cluster) => {
       const [a, , , d] = await cluster.form(["a", "b", "c", "d"]);

@@ -251,11 +251,13 @@ test.for([1, 2, 3, 4, 5, 6])("an unreadable snapshot makes the copy partial: see
   return cluster.run(async () => {
     const read = () => Promise.reject(new Error("EIO"));
     const broken = { ...slowStore(cluster, 0), maps: async () => ["m"], read };
-    // A lone node finds no spare, so only snapshots have the map.
-    const c = await cluster.launch({ name: "c", maps: { snapshots: "data" } });
-    await keysOf(c);
-    await c.map("m").set("k", 1);
-    await c.map("m").close({ keepSnapshot: true });
+    // After the restart of a lone node, only snapshots have the map.
+    const first = await cluster.launch({ name: "c", maps: { snapshots: "data" } });
+    await keysOf(first);
+    await first.map("m").set("k", 1);
+    await first.close();
+    await cluster.restart("c");
+    const c = cluster.node("c");
     const a = await cluster.launch({ name: "a", seeds: ["c"], maps: { snapshots: "data" } });
     const b = cluster.createNode({ name: "b", seeds: ["c"], maps: { snapshots: broken } });
     for (const node of [a, b, c]) node.on("trouble", () => {});

@@ -179,12 +179,12 @@ test.for([
   [{ others: true }, false, "possible"],
   [{}, true, "possible"],
 ] as const)(
-  "only a node without any sign of peers skips the hand-over: %j, %s",
+  "a discarded map skips its hand-over only without any sign of peers: %j, %s",
   ([signs, hasReplicas, peers]) => {
     const { host, store, close } = setUp();
     Object.assign(host, signs);
     store.hasReplicas = hasReplicas;
-    expect(close().drain.peers()).toBe(peers);
+    expect(close({ keepSnapshot: false }).drain.peers()).toBe(peers);
   },
 );
 
@@ -195,7 +195,7 @@ test("a closing map waits for discovery, and then continues", async () => {
   const { drain } = close();
   expect(drain.peers()).toBe("unknown");
   await clock.advance();
-  expect([drain.peers(), hurry.mock.calls.length]).toEqual(["none", 1]);
+  expect([drain.peers(), hurry.mock.calls.length]).toEqual(["possible", 1]);
 });
 
 test.for([
