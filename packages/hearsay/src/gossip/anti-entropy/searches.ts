@@ -169,6 +169,8 @@ export class Searches {
   private readonly due = new Deadlines<string>();
   /** The stores of which this node has a snapshot. */
   private readonly saved = new LazySet<string>();
+  /** For each snapshot that the application is about to open, the members that have asked for it. */
+  private readonly seekers = new LazyMap<string, Set<PeerId>>();
   private isListingSaved = false;
   private isNodeUndecided = false;
   private busyUntil = 0 as Instant;
@@ -228,11 +230,14 @@ export class Searches {
   setSaved(store: string, isSaved: boolean): void {
     if (isSaved) this.saved.add(store);
     else this.saved.delete(store);
+    this.seekers.delete(store);
   }
 
   opened(store: string): void {
+    const requesters = this.seekers.get(store) ?? new Set();
+    this.seekers.delete(store);
     if (!this.has(store) && this.#searchOf(store)?.isActive() === true) {
-      this.states.set(store, newSearchState(store));
+      this.states.set(store, { ...newSearchState(store), requesters });
     }
   }
 
@@ -292,6 +297,7 @@ export class Searches {
     const state = this.states.get(store);
     state?.requesters.add(peer);
     if (this.saved.has(store) && this.#parts.stores.get(store) === undefined) {
+      this.seekers.set(store, (this.seekers.get(store) ?? new Set<PeerId>()).add(peer));
       notifyApplication(context, { type: "storeSought", store });
     }
     if (isChosen && state?.phase === "asking") {
