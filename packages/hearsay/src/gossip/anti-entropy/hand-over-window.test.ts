@@ -35,3 +35,9 @@ test("a hand-over continues outside the window if it waits for no answer, or is 
     2,
   ]);
 });
+
+test("a hand-over whose successor is busy keeps its place", () => {
+  const window = full();
+  for (let i = 0; i < 512; i++) window.renew(`${i}`, at(150));
+  expect([window.next(at(349)), window.next(at(350))]).toEqual([undefined, "a"]);
+});

@@ -26,6 +26,11 @@ export class HandOverWindow {
   /** The hand-overs that have begun and not ended, inside or outside the window. */
   private readonly begun = new LazySet<string>();
 
+  /** The number of hand-overs that have begun and not ended. */
+  get running(): number {
+    return this.begun.size;
+  }
+
   /** The number of windows that the running hand-overs would fill. It is at least 1. */
   get load(): number {
     return Math.max(1, Math.ceil(this.begun.size / WINDOW.size));
@@ -51,6 +56,13 @@ export class HandOverWindow {
     this.#begin(store as string, now);
     this.#schedule(now);
     return store;
+  }
+
+  /** Lets a hand-over keep its place, because its successor is busy and not silent. */
+  renew(store: string, now: Instant): void {
+    if (!this.places.delete(store)) return;
+    this.#begin(store, now);
+    this.#schedule(now);
   }
 
   /** Frees the place of a hand-over that waits for no answer. */

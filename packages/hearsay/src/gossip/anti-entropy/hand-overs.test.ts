@@ -161,3 +161,12 @@ test.for([
     expect(replica.begin().runUntil()).toBe(`${outcome} at 0`);
   },
 );
+
+test("a member that opens the store for the hand-over is not asked again when it is listed", () => {
+  const listed: number[] = [];
+  const replica = new ClosingReplica(listed, [3]).begin().answer(3, "searching");
+  listed.push(3);
+  replica.machine.onReplica("m", 3 as PeerId, true, replica as never);
+  replica.runUntil(3000);
+  expect(replica.answer(3, "complete").runUntil()).toMatch(/^ask 3, done at/);
+});

@@ -145,3 +145,11 @@ export class HostedStores {
     restoreState(this, state);
   }
 }
+
+/**
+ * Whether a spare has pulled the complete copy of a closing replica. Its search has nothing left to
+ * find, and would double the cost of the hand-over.
+ */
+export function isInheritedSpare({ store, comparison }: StoreRow): boolean {
+  return store.isSpare === true && comparison.search?.hasInherited() === true;
+}

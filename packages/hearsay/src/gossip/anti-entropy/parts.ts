@@ -38,4 +38,6 @@ export interface AntiEntropyParts {
    * Begins to compare stores with a peer. With `isPosted`, the whole comparison uses the session.
    */
   compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted?: boolean): void;
+  /** Whether a closing replica is handing the store over to this node. */
+  isOffered(store: string): boolean;
 }

@@ -1,7 +1,7 @@
 /** The timers, limits and reports of a search. The rules that need a real map are in first-copy.test.ts. */
 import { describe, expect, test } from "vitest";
 import { NEVER } from "../../core/kernel/index.ts";
-import type { Instant } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import { peers, ScriptedSearch } from "./test/scripted-search.ts";
 
 const searching = (replicas: number[], members = replicas) =>
@@ -383,5 +383,44 @@ describe("the report", () => {
     const toldWith = (options: object) => new ScriptedSearch([1]).begin(options).askedBy(1);
     expect(toldWith({ isUnread: true }).take("tell")).toEqual(["tell 1 searching unread"]);
     expect(toldWith({ hasUnreached: true }).take("tell")).toEqual(["tell 1 searching"]);
+  });
+});
+
+describe("a spare that a closing replica hands over", () => {
+  test("asks nobody, and is ready once it has pulled the contents", () => {
+    const node = new ScriptedSearch([1]).set({ isSpare: true, isOffered: true }).begin().run(3000);
+    expect(node.take()).toEqual([]);
+    node.set({ hasInherited: true }).machine.review("map", node.context);
+    expect([node.take(), node.machine.has("map")]).toEqual([["end"], false]);
+  });
+
+  test("searches for itself if the hand-over breaks off", () => {
+    const node = new ScriptedSearch([1]).set({ isSpare: true, isOffered: true }).begin().run(3000);
+    expect(node.set({ isOffered: false }).run(1000).take("ask")).toContain("ask 1");
+  });
+});
+
+describe("with hundreds of searches", () => {
+  /** Returns how often the requests are repeated in 5 s, while the replica answers at this pace. */
+  function repeats(answerEveryMs: number): number {
+    const node = new ScriptedSearch([1]);
+    const stores = Array.from({ length: 300 }, (_, i) => `map ${i}`);
+    for (const store of stores) node.machine.opened(store);
+    for (const store of stores) node.machine.begin(store, node.context, {});
+    const answer = { type: "syncResponse", state: "complete", rows: 1, gap: "" } as const;
+    node.skip();
+    for (const store of stores.slice(0, 5000 / answerEveryMs)) {
+      node.machine.onSyncResponse({ ...answer, store }, 1 as PeerId, true, node.context);
+      node.run(answerEveryMs);
+    }
+    return node.take("ask").length;
+  }
+
+  test("no request is repeated to a replica that works through its backlog", () => {
+    expect(repeats(500)).toBe(0);
+  });
+
+  test("requests are repeated to a replica that has fallen silent", () => {
+    expect(repeats(5000)).toBeGreaterThanOrEqual(300);
   });
 });

@@ -32,7 +32,9 @@ import {
   RESPONSE_MS,
 } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import { Backlog } from "./backlog.ts";
 import { clockReadingOf } from "./cluster-time.ts";
+import { isInheritedSpare } from "./hosted-stores.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { SyncRequest, SyncResponse } from "./messages.ts";
@@ -78,6 +80,8 @@ interface SearchState {
   phase: Phase;
   /** The number of attempts since the search began, or since contents last arrived. */
   tries: number;
+  /** The time at which the latest attempt began. */
+  triedAt: Instant;
   /** Whether a member was declared dead during the search. */
   hasLost: boolean;
   /** Whether a member has answered while it was reading its snapshot. */
@@ -138,10 +142,10 @@ const THOROUGH_EVERY = 3;
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
 /**
  * With more than `searches` at once, a node sends its requests in sessions, which batch messages and
- * lose none, unless that would connect it to more than `members`. It also waits a millisecond for
- * each search before it repeats a request, up to `longestMs`, so that it does not add to a backlog.
+ * lose none, unless that would connect it to more than `members`. An attempt whose request waits in
+ * a member's backlog lasts up to `longestMs`.
  */
-const MANY = { searches: 64, members: 32, longestMs: 2 * RESPONSE_MS } as const;
+const MANY = { searches: 64, members: 32, longestMs: 10 * RESPONSE_MS } as const;
 /**
  * After this many attempts without progress, which take about a minute, the store reports which
  * members it waits for.
@@ -171,6 +175,7 @@ export class Searches {
   private readonly saved = new LazySet<string>();
   /** For each snapshot that the application is about to open, the members that have asked for it. */
   private readonly seekers = new LazyMap<string, Set<PeerId>>();
+  private readonly backlog = new Backlog();
   private isListingSaved = false;
   private isNodeUndecided = false;
   private busyUntil = 0 as Instant;
@@ -274,11 +279,13 @@ export class Searches {
    * Ends the search if the store is no longer searching, because of a comparison or the
    * application. Otherwise checks whether the search can be concluded.
    */
-  review(store: string, context: InputContext): void {
+  review(store: string, context: InputContext, source: PeerId = NO_PEER): void {
     const state = this.states.get(store);
     const search = this.#searchOf(store);
     if (state === undefined || search === undefined) return;
-    if (search.isActive()) return this.#conclude(state, search, context);
+    if (source !== NO_PEER) this.backlog.onAnswer(source, context.now);
+    if (search.isActive() && !this.#isInherited(state))
+      return this.#conclude(state, search, context);
     this.#end(state, state.sourceIncompleteness, context);
   }
 
@@ -314,6 +321,7 @@ export class Searches {
   ): void {
     const state = this.states.get(store);
     if (state?.phase !== "asking") return;
+    if (isPosted) this.backlog.onAnswer(peer, context.now);
     const search = this.#searchOf(store) as StoreSearch;
     const isFull = said === "complete" && gap === "full" && peer !== state.chosen;
     const answer: Answer = { state: isFull ? "full" : said, rows };
@@ -395,8 +403,25 @@ export class Searches {
 
   timeout(context: InputContext): void {
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
-      this.#try(this.states.get(store) as SearchState, context);
+      const state = this.states.get(store) as SearchState;
+      if (this.#isQueued(state, context.now))
+        this.due.set(store, later(context.now, TRY_MS.longest));
+      else this.#try(state, context);
     }
+  }
+
+  /** Whether the search waits for a member that is still busy with this node's other searches. */
+  #isQueued({ triedAt, answers, unanswered }: SearchState, now: Instant): boolean {
+    if (now - triedAt >= MANY.longestMs) return false;
+    const sources = [...answers.keys()].filter((peer) => answers.get(peer)?.state === "complete");
+    return [...unanswered.keys(), ...sources].some((peer) =>
+      this.backlog.isQueuedAt(peer, this.size, now),
+    );
+  }
+
+  #isInherited({ store, phase }: SearchState): boolean {
+    const hasBegun = phase === "waiting" || phase === "asking";
+    return hasBegun && isInheritedSpare(this.#parts.stores.find(store));
   }
 
   #searchOf(store: string): StoreSearch | undefined {
@@ -414,9 +439,13 @@ export class Searches {
     const { store } = state;
     const search = this.#searchOf(store) as StoreSearch;
     const waitMs = Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest);
-    this.due.set(store, later(now, Math.max(waitMs, Math.min(this.size, MANY.longestMs))));
+    this.due.set(store, later(now, Math.max(waitMs, Math.min(this.size, TRY_MS.longest))));
+    state.triedAt = now;
     state.hasCompared = false;
-    if (!search.isActive()) return this.review(store, context);
+    if (!search.isActive() || this.#isInherited(state)) return this.review(store, context);
+    // A spare that was opened for a hand-over gets its contents from that hand-over's pull.
+    const isSpare = this.#parts.stores.find(store).store.isSpare === true;
+    if (isSpare && this.#parts.isOffered(store)) return;
     if (search.isFull()) return this.#end(state, "full", context);
     const isReceiving = search.isReceiving(now);
     if (isReceiving && (now < this.busyUntil || !search.isStalled(now))) {
@@ -695,6 +724,7 @@ function newSearchState(store: string): SearchState {
     store,
     phase: "opening",
     tries: 0,
+    triedAt: 0 as Instant,
     hasLost: false,
     hasMetSnapshot: false,
     hasCompared: false,

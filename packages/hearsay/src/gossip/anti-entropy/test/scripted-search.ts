@@ -28,6 +28,9 @@ export class ScriptedSearch {
   isReceiving = false;
   isStalled = false;
   hasInherited = false;
+  isSpare = false;
+  /** Whether a closing replica is handing the store over to the node. */
+  isOffered = false;
   /** Whether the store still has to merge a snapshot when its search ends. */
   hasSnapshot = false;
   rows = 0;
@@ -60,6 +63,10 @@ export class ScriptedSearch {
       },
     };
     const isComplete = (): boolean => this.isDirectoryComplete;
+    const row = (store: string): unknown =>
+      store.startsWith("map")
+        ? { store: { isSpare: this.isSpare }, comparison: { search } }
+        : undefined;
     this.machine = new Searches({
       name: "self",
       peers: { has: (peer: number) => this.members.includes(peer), nameOf: String },
@@ -70,6 +77,7 @@ export class ScriptedSearch {
         },
         of: () => this.replicas,
         candidates: () => this.members,
+        hasAtMost: (count: number) => this.members.length <= count,
         byZone: () => [this.replicas.filter((peer) => this.near.includes(peer))],
         isMember: (peer: number) => this.members.includes(peer),
         isNear: (peer: number) => this.near.includes(peer),
@@ -77,7 +85,8 @@ export class ScriptedSearch {
       },
       lost: this.lost,
       unlisted: { sample: () => [...this.unlisted] },
-      stores: new Map([["map", { comparison: { search } }]]),
+      stores: { get: row, find: row },
+      isOffered: () => this.isOffered,
       members: () => this.members,
       turn: () => ({ wallMs: 0 }),
       compare: (_stores: string[], peer: number, _context: unknown, isPosted?: boolean) =>
