@@ -19,7 +19,11 @@ import type { HyParViewMessage } from "./wire.ts";
 class Bench {
   readonly peers = new PeerTable();
   readonly machine: HyParView;
-  readonly #effects = new RecordedEffects<HyParViewMessage>();
+  readonly #effects = Object.assign(new RecordedEffects<HyParViewMessage>(), {
+    receivedAt: () => this.receivedAt,
+  });
+  /** When bytes last arrived on the links. */
+  receivedAt = -Infinity;
   readonly #rng = new Sfc32(1);
   now = 0 as Instant;
   /** The number of the latest probe, which a reply must repeat. */
@@ -287,6 +291,30 @@ describe("a neighbour that is lost", () => {
     }
     expect(bench.at(400)).toContain("unlink a");
     expect(bench.active).toEqual(["b"]);
+  });
+
+  /** Returns when the neighbour is removed, if only other bytes arrive, until `bytesUntilMs`. */
+  function removedAt(bytesUntilMs: number, bench = withNeighbours("a", { keepAliveMs: 100 })) {
+    while (bench.active.length > 0) {
+      bench.receivedAt = Math.min(bench.now, bytesUntilMs);
+      bench.at(bench.now + 50);
+    }
+    return bench.now;
+  }
+
+  test("is not assumed while its heartbeats wait behind arriving bytes", () => {
+    expect([0, 200, 1000].map((ms) => removedAt(ms))).toEqual([350, 350, 1150]);
+  });
+
+  test("is assumed after 30 periods in which only other bytes arrive", () => {
+    expect(removedAt(Infinity)).toBe(3350);
+  });
+
+  test("is assumed later on a link whose heartbeat has been overdue before", () => {
+    const bench = withNeighbours("a", { keepAliveMs: 100 });
+    for (let ms = 50; ms <= 400; ms += 50) bench.at((bench.receivedAt = ms));
+    bench.hears("a", { type: "keepAlive", isAnswer: true });
+    expect(removedAt(1000, bench)).toBe(1300);
   });
 
   test("is not to blame for time that we have slept through", () => {
