@@ -400,6 +400,14 @@ describe("a spare that a closing replica hands over", () => {
   });
 });
 
+test("an empty spare reports a loss if its source fails, but not if the source closes the store", () => {
+  const copying = (): ScriptedSearch =>
+    new ScriptedSearch([1], [1, 2]).set({ isSpare: true }).begin().answer(1, "complete", 2);
+  const closed = copying().closes(1).run(200).answer(1, "closed").answer(2, "closed");
+  const failed = copying().down(1, "failed").run(200).answer(2, "closed");
+  expect([closed.take("end"), failed.take("end")]).toEqual([["end"], ["end lost 2"]]);
+});
+
 describe("with hundreds of searches", () => {
   /** Returns how often the requests are repeated in 5 s, while the replica answers at this pace. */
   function repeats(answerEveryMs: number): number {

@@ -542,6 +542,10 @@ export class Searches {
     const { length } = unlisted.sample(unlisted.size, NO_PEER, context.rng);
     const hasAskedAll = state.tries > UNLISTED.tries && state.passes > 0;
     if (search.others() < length && !hasAskedAll) return;
+    // A running member closes a store without a hand-over only if the store has nothing but
+    // tombstones. A spare that has received none of them has lost nothing.
+    const isSpare = this.#parts.stores.find(store).store.isSpare === true;
+    if (isSpare && search.rows() === 0 && state.evidence.size === 0) state.mostRows = 0;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
     const [richest] = [...state.answers.keys()]
       .filter((peer) => replicas.isMember(peer))
