@@ -277,6 +277,43 @@ describe("a relayed session", () => {
   });
 });
 
+describe("a slow line", () => {
+  const PING = "ping 1 to b via r1";
+  const bulk = (node: ScriptedSessions, count: number) =>
+    node.from("b", "data", { count, pieces: [piece("x".repeat(2000))] });
+
+  test("asks relays only after three of the recent pauses, while bulk data is in flight", () => {
+    const node = withRelays(connected()).post(1e6, { tenant: 1 }).run(900).ack(3).run(5000);
+    expect(node.timesOf("ping 3 to b via r1")[0]).toBe(900 + 3 * 900);
+  });
+
+  test("keeps the fast failover for small messages", () => {
+    const node = withRelays(connected()).post("x").run(900).ack(2).post("y").run(5000);
+    expect(node.timesOf("ping 2 to b via r1")[0]).toBe(900 + 1000);
+  });
+
+  test("takes bulk data from the peer for progress, but not small messages", () => {
+    const node = withRelays(connected()).post("x").run(800);
+    bulk(bulk(node, 0).run(800), 1).run(800);
+    node.from("b", "data", { count: 2, pieces: [piece("y")] }).run(800);
+    expect(node.timesOf(PING)).toEqual([1600 + 1000]);
+  });
+
+  test("takes the bytes of an incomplete frame for progress", () => {
+    const node = withRelays(connected()).post("x").run(900);
+    Object.assign(node.link("b"), { frameSince: 0, heardAt: 900 });
+    expect(node.run(1000).timesOf(PING)).toEqual([900 + 1000]);
+  });
+
+  test("does not follow late data back to a relay that it has just left", () => {
+    const node = relayed().from("b", "pong", { received: 2 }).run(999);
+    node.from("b", "data", { via: "r1", count: 0, pieces: [piece("x")] });
+    expect(isRelayed(node)).toBe(false);
+    node.run(1).from("b", "data", { via: "r1", count: 1, pieces: [piece("x")] });
+    expect(isRelayed(node)).toBe(true);
+  });
+});
+
 describe("the wait before relays are asked", () => {
   /** The peer answers directly, just after relays were asked. Returns how long the node waited. */
   function falseAlarm(node: ScriptedSessions, afterMs: number): number {

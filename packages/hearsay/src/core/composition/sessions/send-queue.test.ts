@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { CONTROL_FLOW, MAIN_FLOW, restoreState, saveState } from "../../kernel/index.ts";
-import { SendQueue } from "./send-queue.ts";
+import { NO_TENANT, SendQueue } from "./send-queue.ts";
+import type { SentPiece } from "./send-queue.ts";
 
 function queueOf(count: number): SendQueue {
   const queue = new SendQueue();
@@ -13,8 +14,10 @@ function queueOf(count: number): SendQueue {
 function drain(queue: SendQueue): number[] {
   const tickets: number[] = [];
   while (queue.isReady) {
-    for (const { bytes } of queue.take(1000)) tickets.push(256 * (bytes[0] ?? 0) + (bytes[1] ?? 0));
-    queue.acknowledge(queue.cursor);
+    for (const { bytes, tenant } of queue.take(1000, 0)) {
+      if (tenant !== NO_TENANT) tickets.push(256 * (bytes[0] ?? 0) + (bytes[1] ?? 0));
+    }
+    queue.acknowledge(queue.cursor, 0);
   }
   return tickets;
 }
@@ -46,7 +49,7 @@ function post(queue: SendQueue, flow: number, text: string, tenant = 0, ticket =
 function piecesOf(queue: SendQueue): string[] {
   const texts: string[] = [];
   while (queue.isReady) {
-    for (const { bytes, isLast, ticket } of queue.take(TINY_FRAME)) {
+    for (const { bytes, isLast, ticket } of queue.take(TINY_FRAME, 0)) {
       texts.push(`${new TextDecoder().decode(bytes) || `#${ticket}`}${isLast ? "" : "+"}`);
     }
   }
@@ -76,18 +79,41 @@ test("flows and tenants take turns, but control messages go first", () => {
 test("a message cannot be recalled once a piece of it is sent", () => {
   const queue = new SendQueue();
   post(queue, MAIN_FLOW, "aabb", 0, 1);
-  queue.take(TINY_FRAME);
+  queue.take(TINY_FRAME, 0);
   expect([queue.recall(0, MAIN_FLOW, 1), piecesOf(queue)]).toEqual([undefined, ["bb"]]);
 });
 
-test("the window holds 1 MiB including bookkeeping, and acknowledgements free all of it", () => {
-  const queue = queueOf(0);
-  for (let i = 0; i < 12; i++) queue.post(0, MAIN_FLOW, 0, new Uint8Array((1 << 18) - 128));
-  for (const count of [4, 8, 12]) {
-    expect([queue.take(1 << 22).length, queue.isReady]).toEqual([4, false]);
-    queue.acknowledge(count);
-  }
-  expect(queue.isEmpty).toBe(true);
+test("many small messages share one turn", () => {
+  const queue = new SendQueue();
+  queue.post(0, 2, 0, new Uint8Array(1e6));
+  for (let i = 0; i < 50; i++) post(queue, 1, "a");
+  const flows = sendAll(queue, 0).map(({ flow }) => flow);
+  expect(flows.filter((flow) => flow !== 0).slice(0, 52)).toEqual([2, ...Array(50).fill(1), 2]);
+});
+
+function sendAll(queue: SendQueue, now: number): SentPiece[] {
+  const pieces: SentPiece[] = [];
+  while (queue.isReady) pieces.push(...queue.take(1 << 16, now));
+  return pieces;
+}
+
+/** Returns the KiB that a bulk transfer sends after its first window was acknowledged at `now`. */
+function secondWindow(now: number, between?: (queue: SendQueue) => void): number {
+  const queue = new SendQueue();
+  queue.post(0, MAIN_FLOW, 0, new Uint8Array(1 << 22));
+  sendAll(queue, 0);
+  between?.(queue);
+  queue.acknowledge(2, now / 4);
+  queue.acknowledge(queue.cursor, now);
+  sendAll(queue, now);
+  return Math.round(queue.sentBytes / 1024);
+}
+
+test("the window follows the acknowledgements, except those of retransmitted pieces", () => {
+  expect(secondWindow(4)).toBeGreaterThanOrEqual(1024);
+  expect(secondWindow(3000)).toBeLessThan(32);
+  const resend = (queue: SendQueue) => (queue.rewind(), sendAll(queue, 0));
+  expect(secondWindow(3000, resend)).toBe(49);
 });
 
 test("an acknowledgement skips a retransmission, and one for unsent pieces is ignored", () => {
@@ -95,7 +121,7 @@ test("an acknowledgement skips a retransmission, and one for unsent pieces is ig
   post(queue, 1, "aabbcc");
   piecesOf(queue);
   queue.rewind();
-  expect([4, 2, 1].map((count) => queue.acknowledge(count).length)).toEqual([0, 2, 0]);
+  expect([4, 2, 1].map((count) => queue.acknowledge(count, 0).length)).toEqual([0, 2, 0]);
   expect(piecesOf(queue)).toEqual(["cc"]);
 });
 

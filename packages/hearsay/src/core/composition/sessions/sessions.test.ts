@@ -206,8 +206,14 @@ describe("sending", () => {
     [MIB, 64 * KIB],
   ] as const)("with maxFrameBytes %i, a relayed frame fits in %i bytes", ([maxFrameBytes, max]) => {
     const maximum = max - 18 - 258 - 8;
-    const node = connected({ maxFrameBytes }).post(maximum + 30, { tenant: 1 });
-    expect(node.take()).toEqual([`data 1 [${maximum} bytes] to b`, "data 2 [30 bytes] to b"]);
+    const node = connected({ maxFrameBytes }).post(4 * KIB, { tenant: 1 });
+    // A quick acknowledgement opens the window completely.
+    const next = node.frames.at(-1)!.count + 1;
+    node.ack(next).clear();
+    expect(node.post(maximum + 30, { tenant: 1 }).take()).toEqual([
+      `data ${next} [${maximum} bytes] to b`,
+      `data ${next + 1} [30 bytes] to b`,
+    ]);
   });
 
   test("a link with 128 KiB of unsent bytes gets no more data until it has drained", () => {
@@ -221,7 +227,8 @@ describe("sending", () => {
 
   test("an acknowledgement opens a full window", () => {
     const node = connected().post(2 * MIB, { tenant: 1 });
-    expect([node.take().length, node.ack(3).take().length]).toEqual([17, 2]);
+    expect(node.take()).toEqual([1, 3, 5, 7].map((n) => `data ${n} [12288 bytes, ] to b`));
+    expect(node.ack(3).take()).toHaveLength(16);
   });
 
   test("a flush is reported when the peer has acknowledged its end", () => {
@@ -262,8 +269,8 @@ describe("sending", () => {
   });
 
   test.for([
-    [16 * KIB - 1, 0],
-    [16 * KIB, 1040],
+    [8 * KIB - 1, 0],
+    [8 * KIB, 1040],
   ] as const)("with %i bytes in flight, a peer is silent since %i", ([bytes, since]) => {
     const node = connected().post(100);
     node.post(bytes - 100 - 2 * 128, { tenant: 1 }).run(50);
