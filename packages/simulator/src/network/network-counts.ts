@@ -17,9 +17,9 @@ export interface NetworkCounts {
   readonly oversized: number;
   /** Datagrams and stream segments that waited because their link was clogged. */
   readonly clogged: number;
-  /** Datagrams that were dropped because the queue of a slow or clogged link was full. */
+  /** Datagrams that were dropped because the queue of a line, or of a slow or clogged link, was full. */
   readonly overflowed: number;
-  /** Datagrams and stream segments that waited for a slow link. */
+  /** Datagrams and stream segments that waited for a slow link or a line. */
   readonly queued: number;
   /** Datagrams and stream segments that were delayed by jitter. */
   readonly jittered: number;
