@@ -125,6 +125,22 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.getByText("It has not received the latest update.").waitFor();
   });
 
+  it("slows a node's line and restores it, with the keyboard alone", async () => {
+    const page = await open("#free");
+    await page.getByRole("slider").fill("4000");
+    await page.getByRole("button", { name: "Drop what it sends" }).focus();
+    await page.keyboard.press("Tab");
+    await page.keyboard.press("Enter");
+    const picture = page.getByRole("img", { name: /has a slow line/ });
+    await picture.getByText("slow line").waitFor();
+    const text = page.getByRole("textbox");
+    expect(await text.inputValue()).toMatch(/run 4s\nline n\d+ 1kbit\n/);
+    expect(await page.locator(":focus").innerText()).toBe("Restore its line");
+    await page.keyboard.press("Space");
+    await picture.waitFor({ state: "detached" });
+    expect(await text.inputValue()).toMatch(/line n\d+ off/);
+  });
+
   it("opens a file, and a link in the same tab", async () => {
     const page = await open("#free");
     const story = "crowd 30 plumtree seed=3\npublish n1\nrun 9 rounds";

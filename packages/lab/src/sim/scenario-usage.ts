@@ -150,7 +150,18 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "replay 10%",
     "corrupt 2%",
   ),
-  usage("bits per second", "bandwidth 1mbit", "bandwidth a -> b 64kbit", "bandwidth off"),
+  usage(
+    "bits per second, for each pair of nodes",
+    "bandwidth 1mbit",
+    "bandwidth a -> b 64kbit",
+    "bandwidth off",
+  ),
+  usage(
+    "one line that all traffic of a node shares; it drops packets that would wait longer than the queue (400ms)",
+    "line a 512kbit",
+    "line a b 2mbit queue 50ms",
+    "line a off",
+  ),
   usage("bytes of the largest datagram", "mtu 1200", "mtu a -> b 1200", "mtu off"),
   usage(
     "like `mtu`, but a larger write also stalls its connection",

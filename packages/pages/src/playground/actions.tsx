@@ -61,8 +61,9 @@ function Buttons({
   readonly actions: readonly Action[];
   onCommand(command: string): void;
 }) {
-  return actions.map(([label, command]) => (
-    <button type="button" key={label} title={command} onClick={() => onCommand(command)}>
+  // The position is the key, so that a button keeps the keyboard's focus when its label changes.
+  return actions.map(([label, command], position) => (
+    <button type="button" key={position} title={command} onClick={() => onCommand(command)}>
       {label}
     </button>
   ));
@@ -85,7 +86,7 @@ export function nodeActions(
     const kill: Action = ["Kill", `kill ${node}`];
     return moment?.values === undefined ? [["Publish", `publish ${node}`], kill] : [kill];
   }
-  const { down, paused } = momentOf(run, at);
+  const { down, paused, limited } = momentOf(run, at);
   if (down.has(node)) return [["Start again", `restart ${node} with memory`]];
   const others = names.filter((name) => name !== node).join(" ");
   return [
@@ -93,6 +94,10 @@ export function nodeActions(
     paused.has(node) ? ["Resume", `resume ${node}`] : ["Pause", `pause ${node}`],
     ["Cut off", `isolate ${node}`],
     ["Drop what it sends", `cut ${node} -> ${others}`],
+    // Membership needs so little traffic that a faster line would show no effect.
+    limited.has(node)
+      ? ["Restore its line", `line ${node} off`]
+      : ["Slow its line to 1 kbit/s", `line ${node} 1kbit`],
   ];
 }
 

@@ -15,6 +15,7 @@ export const FLIGHT_MS = 300;
 export interface Moment {
   readonly down: ReadonlySet<string>;
   readonly paused: ReadonlySet<string>;
+  readonly limited: ReadonlySet<string>;
   readonly degraded: ReadonlySet<string>;
   readonly packets: readonly ScenarioPacket[];
   /** The number of datagrams sent since the start. `bytes` is their total size. */
@@ -35,6 +36,7 @@ export function momentOf(run: ClusterRun, at: number): Moment {
   return {
     down: new Set(mark?.down),
     paused: new Set(mark?.paused),
+    limited: new Set(mark?.limited),
     degraded: new Set(degraded?.filter((name) => !mark?.down.includes(name))),
     packets: packets.slice(countUntil(packets, at - FLIGHT_MS), sent),
     sent,

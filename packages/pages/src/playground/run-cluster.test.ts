@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { nodeActions } from "./actions.tsx";
 import { momentOf, viewsOf } from "./moment.ts";
 import { loadOf, runCluster } from "./run-cluster.ts";
 import { CLUSTER_CHAPTERS } from "./cluster-tour.ts";
@@ -36,6 +37,23 @@ it("marks the packets that are cut off", () => {
   );
   expect(between.length).toBeGreaterThan(0);
   expect(run.packets.filter(({ lost }) => lost)).toEqual(between);
+});
+
+it("offers a slow line that drops packets of its node, and shows it until it is restored", () => {
+  const commandAt = (text: string, at: number): string => {
+    const [run] = runCluster(text);
+    return nodeActions(run, at, "a", run.names).at(-1)?.[1] ?? "";
+  };
+  const start = "cluster a b c d preset=local seed=7\nrun 1s";
+  const slowed = `${start}\n${commandAt(start, 1000)}\nrun 20s`;
+  const [run] = runCluster(`${slowed}\n${commandAt(slowed, 21_000)}\nrun 5s\nline b 1mbit\ncalm`);
+  const limited = [999, 1000, 21_000, run.endsAt].map((at) => [...momentOf(run, at).limited]);
+  expect(limited).toEqual([[], ["a"], [], []]);
+  const lost = run.packets.filter((packet) => packet.lost);
+  expect(lost.length).toBeGreaterThan(0);
+  expect(lost.filter(({ from, to, at }) => (from !== "a" && to !== "a") || at > 21_000)).toEqual(
+    [],
+  );
 });
 
 it.each(["cluster n1..n501 seed=1", "cluster a b seed=1\nrun 1h", "run 1s", "moon"])(

@@ -57,6 +57,8 @@ export interface ScenarioMark {
   /** The nodes that are down after the command. */
   readonly down: readonly string[];
   readonly paused: readonly string[];
+  /** The nodes that have a line with a limited rate. */
+  readonly limited: readonly string[];
 }
 
 /** A node has declared itself degraded, or has recovered. */
@@ -178,6 +180,7 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
         text: line.text,
         down: world.names.filter((name) => !world.isAlive(name)),
         paused: world.names.filter((name) => world.isPaused(name)),
+        limited: limitedAfter(line, marks.at(-1)?.limited ?? []),
       });
     }
     return output;
@@ -207,6 +210,14 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
     file,
   };
   return [run, (at, observer, about) => explanations.explain(startedAt + at, observer, about)];
+}
+
+function limitedAfter(line: ScenarioLine, before: readonly string[]): readonly string[] {
+  const command = parseCommand(line);
+  if (command.type === "calm") return [];
+  if (command.type !== "line") return before;
+  const others = before.filter((name) => !command.names.includes(name));
+  return command.bitsPerSecond === undefined ? others : [...others, ...command.names];
 }
 
 function viewsIn(

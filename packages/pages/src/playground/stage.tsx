@@ -44,7 +44,7 @@ export interface StageProps {
 }
 
 export function Stage({ names, moment, at, chosen, views }: StageProps) {
-  const { down, paused, degraded } = moment;
+  const { down, paused, degraded, limited } = moment;
   const { places, size } = useMemo(
     () => ringPlaces(names, [WIDTH / 2, HEIGHT / 2], RADIUS),
     [names],
@@ -52,7 +52,8 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
   const off = [...down].map((name) => `${name} is dead`);
   const still = [...paused].map((name) => `${name} is paused`);
   const sick = [...degraded].map((name) => `${name} is degraded`);
-  const label = [`${names.length} nodes`, ...off, ...still, ...sick].join("; ");
+  const slow = [...limited].map((name) => `${name} has a slow line`);
+  const label = [`${names.length} nodes`, ...off, ...still, ...sick, ...slow].join("; ");
   return (
     <figure class="crowd">
       <svg class="stage ring" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
@@ -74,6 +75,14 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
                   <circle r={size + 4} />
                   {size > MIN_NAMED && (
                     <text y={y < HEIGHT / 2 ? size + 20 : -size - 10}>degraded</text>
+                  )}
+                </g>
+              )}
+              {limited.has(name) && (
+                <g class="limited">
+                  <circle r={size + 8} />
+                  {size > MIN_NAMED && (
+                    <text y={y < HEIGHT / 2 ? size + 36 : -size - 26}>slow line</text>
                   )}
                 </g>
               )}

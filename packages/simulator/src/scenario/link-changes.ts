@@ -20,6 +20,7 @@ const LINK_CHANGES: ReadonlySet<ScenarioCommand["type"]> = new Set<LinkChange["t
   "latency",
   "jitter",
   "bandwidth",
+  "line",
   "mtu",
   "blackhole",
   "silence",
@@ -59,6 +60,9 @@ export function changeLinks(command: LinkChange, links: WorldLinks): void {
       return links.setJitter(command.ms);
     case "bandwidth":
       return links.setBandwidth(command.bitsPerSecond, command.place);
+    case "line":
+      for (const name of command.names) links.setLine(name, command.bitsPerSecond, command.queueMs);
+      return;
     case "mtu":
       return links.setMtu(command.bytes, command.place);
     case "blackhole":

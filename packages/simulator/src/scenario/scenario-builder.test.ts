@@ -97,6 +97,8 @@ test("the methods write the commands of files", () => {
     .jitter(50)
     .bandwidth(1e6)
     .bandwidth("off")
+    .line("n1 n2", 512_000, 100)
+    .line("n1", "off")
     .mtu(1200, "n1 -> n2")
     .mtu("off")
     .duplicate(0.05)
@@ -149,6 +151,8 @@ latency n1 <-> n2 5..10ms
 jitter 50ms
 bandwidth 1mbit
 bandwidth off
+line n1 n2 512kbit queue 100ms
+line n1 off
 mtu n1 -> n2 1200
 mtu off
 duplicate 5%

@@ -253,6 +253,17 @@ export class Scenario {
     return this.#append("bandwidth", place, typeof bits === "string" ? bits : bandwidthText(bits));
   }
 
+  /**
+   * Gives each of these nodes one line that all of its traffic shares, with a number of bits per
+   * second or a rate such as `"512kbit"`. `"off"` removes the line.
+   * @param queue the longest wait before the line drops a packet @default 400 ms
+   */
+  line(names: Names, bits: number | string, queue?: Time): this {
+    const rate = typeof bits === "string" ? bits : bandwidthText(bits);
+    const clause = queue === undefined ? undefined : `queue ${timeText(queue)}`;
+    return this.#append("line", namesText(names), rate, clause);
+  }
+
   /** Limits the size of datagrams, in bytes. `"off"` removes the limit. */
   mtu(bytes: number | "off", place?: string): this {
     return this.#append("mtu", place, mtuText(bytes === "off" ? undefined : bytes));

@@ -160,6 +160,15 @@ export type LinkCommand =
       readonly bitsPerSecond: number | undefined;
       readonly place: Place;
     }
+  /** Gives each of these nodes one line that all of its traffic shares. */
+  | {
+      readonly type: "line";
+      readonly names: readonly string[];
+      /** The rate in each direction, or `undefined` to remove the line. */
+      readonly bitsPerSecond: number | undefined;
+      /** @default 400 */
+      readonly queueMs?: number | undefined;
+    }
   | {
       readonly type: "mtu";
       /** The size of the largest datagram, or `undefined` for no limit. */

@@ -9,7 +9,7 @@
  *     pause d for 30s · resume d · slow d 100ms · clock d +1h · drift d 2% · nat d
  *     partition a b | c d · bridge a b | c | d e · ring a b c d · isolate a · cut a -> b · repair
  *     loss 10% · latency a -> b 50ms · jitter 50ms · bandwidth 1mbit · mtu a -> b 1200
- *     duplicate 5% · replay 10% · corrupt 2%
+ *     duplicate 5% · replay 10% · corrupt 2% · line a 512kbit queue 400ms
  *     silence a · blackhole a 1400 · flap a for 10s every 20s · stall a for 500ms every 1s
  *     clog a -> b for 2s · unclog · block udp · unblock · renew · calm
  *     run 1500ms · run until agreed max 10s · run until agreed among a b max 10s
@@ -59,7 +59,7 @@ const KEY_ACTS: ReadonlySet<string> = new Set(["install", "use", "remove", "only
 /** The first words of all commands. */
 export const VERBS: readonly string[] = (
   "add aggregates agree bandwidth blackhole block bridge calm clock clog cluster corrupt counts cut delete drift duplicate flap isolate " +
-  "jitter join judgements keys kill label latency leave loss maps members mtu nat partition pause publish renew repair " +
+  "jitter join judgements keys kill label latency leave line loss maps members mtu nat partition pause publish renew repair " +
   "replay restart resume ring run set silence slow stall state tags tell topics unblock unclog version"
 ).split(" ");
 
@@ -300,6 +300,8 @@ function linkCommand(tokens: Tokens): LinkCommand | undefined {
       const bitsPerSecond = tokens.bandwidth(all.at(-1));
       return { type: verb, bitsPerSecond, place: tokens.place(all.slice(0, -1)) };
     }
+    case "line":
+      return sharedLine(tokens);
     case "flap":
       return { type: verb, ...cycle(tokens), place: tokens.place(all.slice(0, -4)) };
     case "mtu":
@@ -325,6 +327,18 @@ function linkCommand(tokens: Tokens): LinkCommand | undefined {
     default:
       return undefined;
   }
+}
+
+function sharedLine(tokens: Tokens): LinkCommand {
+  const [rest, queue] = tokens.clause(tokens.all, "queue");
+  const isWellFormed = rest.length >= 2 && (queue === undefined || rest.at(-1) !== "off");
+  tokens.expect(isWellFormed, "line a 512kbit, line a 512kbit queue 400ms, or line a off");
+  return {
+    type: "line",
+    names: tokens.names(rest.slice(0, -1)),
+    bitsPerSecond: tokens.bandwidth(rest.at(-1)),
+    queueMs: optionalDuration(tokens, queue),
+  };
 }
 
 /** Reads the last four tokens: `for 10s every 20s`. */

@@ -98,6 +98,10 @@ function tokens(command: ScenarioCommand): string[] {
       return [type, durationText(command.ms)];
     case "bandwidth":
       return [type, placeText(command.place), bandwidthText(command.bitsPerSecond)];
+    case "line": {
+      const queue = command.queueMs === undefined ? "" : `queue ${durationText(command.queueMs)}`;
+      return [type, namesText(command.names), bandwidthText(command.bitsPerSecond), queue];
+    }
     case "mtu":
     case "blackhole":
       return [type, placeText(command.place), mtuText(command.bytes)];
