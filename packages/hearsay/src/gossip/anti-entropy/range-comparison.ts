@@ -89,6 +89,8 @@ export interface RangeReply {
   readonly gives: boolean;
   /** The number of items that the message contained. */
   readonly brought: number;
+  /** See `RangeAnswer.share`. @internal */
+  readonly share: number;
 }
 
 /**
@@ -177,7 +179,7 @@ export class RangeComparison<E> {
     const answer = this.#answerBacklog(backlog, turn);
     const payload = answer.isEmpty && backlog.isEmpty ? undefined : this.#write(answer, true);
     const isComplete = answer.wants && !answer.isOpen && backlog.isEmpty;
-    return { payload: payload, isComplete, gives: answer.gives, brought };
+    return { payload: payload, isComplete, gives: answer.gives, brought, share: answer.share };
   }
 
   /**
@@ -197,8 +199,9 @@ export class RangeComparison<E> {
   }
 
   /** Returns the next message, which answers as many questions of the backlog as fit. @internal */
-  proceed(backlog: RangeBacklog, turn: StoreTurn): Uint8Array {
-    return this.#write(this.#answerBacklog(backlog, turn), true);
+  proceed(backlog: RangeBacklog, turn: StoreTurn): { payload: Uint8Array; share: number } {
+    const answer = this.#answerBacklog(backlog, turn);
+    return { payload: this.#write(answer, true), share: answer.share };
   }
 
   /** Counts the contents of a message, without merging them. @throws DecodeError */
@@ -249,7 +252,8 @@ export class RangeComparison<E> {
     if (ships) this.#shipOrWait([...shipped, ...received.rest], received, answer);
     const payload = answer.isEmpty ? undefined : this.#write(answer, isCompact);
     const isComplete = answer.wants && !answer.isOpen;
-    return { payload: payload, isComplete, gives: answer.gives, brought: received.entries.length };
+    const { gives, share } = answer;
+    return { payload, isComplete, gives, brought: received.entries.length, share };
   }
 
   #questionsOf({ ask, have, sums }: RangeMessage<E>): RangeQuestion[] {

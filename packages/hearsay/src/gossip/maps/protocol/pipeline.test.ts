@@ -49,8 +49,8 @@ test("on a slow link, only a few messages queue up", () => {
     scene.now += 100;
     connection.deliver(0);
   }
-  // Three messages arrive in time, and the queue doubles once more before the fourth is acknowledged.
-  expect(max).toBe(7);
+  // The window holds what the link delivers in 1.5 round trips and 300 ms.
+  expect(max).toBe(5);
   expect(copy.store.isSynchronized).toBe(true);
 });
 
