@@ -46,6 +46,7 @@ import type {
   PeerId,
   Peers,
   ProbeSeq,
+  RouteEffects,
 } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
@@ -476,6 +477,12 @@ export class Claims implements SuspicionEffects {
     this.#suspect(member, claim, { type: "otherCluster" });
   }
 
+  /** A process that has moved to another cluster may still use a link, but is no longer a member. */
+  receivedAt({ peer, reason }: Member): number {
+    if (reason.type === "otherCluster") return -Infinity;
+    return (this.#call.effects as RouteEffects).receivedAt?.(peer) ?? -Infinity;
+  }
+
   /** Declares a member dead because it has not refuted a suspicion in time. */
   expired(member: Member, suspicion: Suspicion, verdict: Verdict | undefined): void {
     const { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs } = suspicion;
@@ -526,7 +533,8 @@ export class Claims implements SuspicionEffects {
     // are dead. This node therefore calls the member itself before it accepts the claim.
     const suspicion = { ...claim, type: "suspect" } as const;
     if (this.#wasUnreachable(by)) return this.handleSuspect(suspicion, source);
-    if (this.suspicions.hasIgnoredCalls(member)) return this.#fail(member, claim, verdict);
+    if (this.suspicions.hasIgnoredCalls(member, this.receivedAt(member), this.#call.now))
+      return this.#fail(member, claim, verdict);
     if (member.state === "alive") this.handleSuspect(suspicion, source);
     // The member must refute the accused incarnation, and not only the suspected incarnation.
     else this.#raiseIncarnation(member, incarnation);

@@ -19,9 +19,10 @@ function suspicionsOf(options: Partial<SuspicionConfig> = {}) {
       const worthTelling = suspicions.confirm(member, by, at(ms));
       return `${worthTelling ? "tell, " : ""}${sleep()}`;
     },
-    timeout: (ms: number) => {
+    timeout: (ms: number, receivedAt = -Infinity) => {
       const lines: string[] = [];
       suspicions.handleTimeout(at(ms), {
+        receivedAt: () => receivedAt,
         drop: (reason) => lines.push(reason),
         lastCall: (member) => lines.push(`call ${member.name}`),
         expired: (member, { startedAt, timeoutMs, by, confirmedBy }) => {
@@ -51,6 +52,41 @@ describe("without confirmations", () => {
     const b = memberNamed("b");
     suspicions.start(b, "a", 5, at(0));
     expect(confirm(b, "c", 10)).toBe("sleep until 4000");
+  });
+});
+
+describe("bytes on a link", () => {
+  /** Returns the time of the death, and the number of last calls. */
+  function deathOf(lastByteAt: number, lastCall = true): [number, number] {
+    const { suspicions, timeout } = suspicionsOf({ confirmations: false, lastCall });
+    suspicions.start(memberNamed("b"), "a", 5, at(1000));
+    for (let calls = 0; ;) {
+      const now = suspicions.deadline;
+      const lines = timeout(now, Math.min(now, lastByteAt));
+      if (suspicions.size === 0) return [now, calls];
+      calls += lines.filter((line) => line === "call b").length;
+    }
+  }
+
+  test("a suspect stays alive and gets further last calls while its bytes arrive", () => {
+    expect(deathOf(7000)).toEqual([11_000, 32]);
+  });
+
+  test("bytes that were queued when the suspect crashed do not delay its death", () => {
+    expect(deathOf(1000)).toEqual(deathOf(-Infinity));
+  });
+
+  test("the variants without last calls ignore links", () => {
+    expect(deathOf(7000, false)).toEqual([5000, 0]);
+  });
+
+  test("a suspect whose bytes arrive has not ignored its last calls", () => {
+    const { suspicions, timeout } = suspicionsOf({ confirmations: false, lastCall: true });
+    const b = memberNamed("b");
+    suspicions.start(b, "a", 5, at(0));
+    while (suspicions.deadline < 4000) timeout(suspicions.deadline);
+    expect(suspicions.hasIgnoredCalls(b, -Infinity, at(3950))).toBe(true);
+    expect(suspicions.hasIgnoredCalls(b, 3900, at(3950))).toBe(false);
   });
 });
 

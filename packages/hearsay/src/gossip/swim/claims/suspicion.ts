@@ -24,6 +24,10 @@
  *
  * Another member's dead claim starts the last calls immediately, so the suspicion then expires
  * within a probe interval.
+ *
+ * A suspicion does not expire while bytes from the suspect arrive on a link, because a full line
+ * delays or drops acks and refutations. The bytes neither prevent nor restart a suspicion: they may
+ * have been queued before a crash, and must not delay its detection.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -85,6 +89,8 @@ export interface SuspicionEffects {
   /** Resends the suspicion to the suspect, as an early call or a last call. */
   lastCall(member: Member): void;
   expired(member: Member, suspicion: Suspicion, verdict: Verdict | undefined): void;
+  /** The time at which bytes last proved that the suspect is running, or `-Infinity`. */
+  receivedAt(member: Member): number;
   /** Counts a skipped last call. */
   drop(reason: string): void;
 }
@@ -160,9 +166,11 @@ export class Suspicions {
     return true;
   }
 
-  /** Whether `member` has already ignored more than half of its last calls. */
-  hasIgnoredCalls(member: Member): boolean {
-    return (this.running.get(member)?.callsSent ?? 0) > LAST_CALLS / 2;
+  /** Whether `member` is silent, and has already ignored more than half of its last calls. */
+  hasIgnoredCalls(member: Member, receivedAt: number, now: Instant): boolean {
+    const suspicion = this.running.get(member);
+    if (suspicion === undefined || now < this.#silentAt(suspicion, receivedAt)) return false;
+    return suspicion.callsSent > LAST_CALLS / 2;
   }
 
   /**
@@ -241,10 +249,36 @@ export class Suspicions {
         if (mayCall) effects.lastCall(member);
         else effects.drop("tooManyLastCalls");
       } else {
-        this.running.delete(member);
-        effects.expired(member, suspicion, suspicion.verdict);
+        this.#expireIfSilent(member, suspicion, now, effects);
       }
     }
+  }
+
+  #expireIfSilent(
+    member: Member,
+    suspicion: RunningSuspicion,
+    now: Instant,
+    effects: SuspicionEffects,
+  ): void {
+    const silentAt = this.#silentAt(suspicion, effects.receivedAt(member));
+    if (now >= silentAt) {
+      this.running.delete(member);
+      return effects.expired(member, suspicion, suspicion.verdict);
+    }
+    suspicion.heldUntil = silentAt;
+    suspicion.callsLeft = this.#initialCalls;
+    suspicion.callsSent = 0;
+    this.#schedule(member, now);
+  }
+
+  /**
+   * The time from which a suspect counts as silent. A crash is never declared sooner than a probe
+   * interval plus the minimum timeout after it, so only bytes that outlast their sender by more
+   * than a probe interval can delay the declaration. The papers' variants, which have no last
+   * calls, ignore links.
+   */
+  #silentAt({ minTimeoutMs }: Suspicion, receivedAt: number): Instant {
+    return (this.#config.lastCall ? receivedAt + minTimeoutMs : -Infinity) as Instant;
   }
 
   /**
