@@ -10,6 +10,7 @@ import { GossipHistory } from "../test/gossip-campaign/history.ts";
 import type { Fault, LossReport, Run, SeenCall, SeenMap } from "../test/gossip-campaign/history.ts";
 import { planGossip } from "../test/gossip-campaign/plan.ts";
 import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
+import type { LineTransfer } from "../test/line-transfer.ts";
 
 /** A job publishes three messages after 100 s, and closes. `a`, `b` and the newcomer `c` receive them. `a` and `b` are the seeds. */
 class Scene extends GossipHistory {
@@ -818,4 +819,24 @@ test("the campaign starts a last seed only if the survivors have no other way to
   expect(needsSeed(withoutSeeds())).toBe(false);
   expect(needsSeed(withoutSeeds("c"))).toBe(true);
   expect(needsSeed(withoutSeeds().fault("partition", 310_000, 320_000))).toBe(true);
+});
+
+test.each<[string, Partial<LineTransfer>, RegExp]>([
+  ["accepts twice the payload for each receiver", {}, /^$/u],
+  ["finds data that arrives three times", { receivedBytes: 960_000 }, /received 960000 bytes/u],
+  ["finds data that is sent three times", { sentBytes: 1_920_000 }, /sent 1920000 bytes/u],
+  ["finds a transfer that stalls", { isComplete: false }, /incomplete/u],
+])("lineBytes %s", (_, change, expected) => {
+  const scene = new Scene({});
+  scene.transfers.push({
+    what: "the topic",
+    payloadBytes: 320_000,
+    receivers: 2,
+    isComplete: true,
+    ms: 20_000,
+    receivedBytes: 640_000,
+    sentBytes: 1_280_000,
+    ...change,
+  });
+  expect(checkGossip(scene).lineBytes ?? "").toMatch(expected);
 });

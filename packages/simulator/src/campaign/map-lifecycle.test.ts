@@ -225,3 +225,31 @@ test.each<[string, string, PlantedMapBug]>([
 ])('the checker "%s" finds that destroy() %s', async (checker, _, plant) => {
   expect(checkLifecycle(await runLifecycle(planOf(DESTROYED), plant))).toHaveProperty([checker]);
 });
+
+const LINE = { machine: "a", bitsPerSecond: 256_000, latencyMs: 50 } as const;
+
+test.each(["first copy", "writes", "repair", "hand-over"] as const)(
+  "the %s of a large map crosses a slow line at most twice",
+  async (transfer) => {
+    const history = await runLifecycle(planOf("0 a set", { line: { ...LINE, transfer } }));
+    expect(checkLifecycle(history), describeLifecycle(history)).toEqual({});
+    const [{ receivedBytes = 0, sentBytes = 0, payloadBytes = 0 } = {}] = history.transfers;
+    expect(receivedBytes + sentBytes).toBeGreaterThan(0.9 * payloadBytes);
+  },
+);
+
+test.each([
+  ["first copy", /received \d+ bytes/u],
+  ["hand-over", /sent \d+ bytes/u],
+] as const)(
+  'the checker "bytes on a line" finds a %s with thrice the bytes',
+  async (transfer, text) => {
+    const plan = planOf("0 a set", { line: { ...LINE, transfer } });
+    const history = await runLifecycle(plan, (map) => {
+      const set = map.set.bind(map) as (key: string, value: unknown) => Promise<void>;
+      const inflate = (value: unknown) => (typeof value === "string" ? value.repeat(3) : value);
+      Object.assign(map, { set: (key: string, value: unknown) => set(key, inflate(value)) });
+    });
+    expect(checkLifecycle(history)["bytes on a line"]).toMatch(text);
+  },
+);

@@ -1,9 +1,9 @@
 /** Topics repeat and reorder nothing, and lose nothing in silence, whatever happens; and each checker finds a planted fault. */
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { SEED, seeds } from "../../../../scripts/gate.mjs";
+import { isNightly, SEED, seeds } from "../../../../scripts/gate.mjs";
 import { Grafts } from "../../../hearsay/src/cluster/topics/protocol/grafts.ts";
 import { Topic } from "../../../hearsay/src/gossip/topic/api/topic.ts";
-import { topicTrial } from "../test/topic-trial.ts";
+import { planWithLines, topicTrial } from "../test/topic-trial.ts";
 import { runCampaign } from "./program-campaign.ts";
 
 const HOUR_MS = 3_600_000;
@@ -11,9 +11,13 @@ const HOUR_MS = 3_600_000;
 async function campaign(nodes: readonly [number, number], count: number, more: object = {}) {
   const tally = { delivered: 0, relayed: 0, missed: 0 };
   const options = { nodes, seeds: count, firstSeed: SEED, maxTries: 30, ...more };
-  await runCampaign((seed) => topicTrial(seed, tally), options);
+  await runCampaign((seed) => topicTrial(seed, tally, "plan" in more), options);
   if (count > 30) process.stdout.write(`${nodes}, ${count} seeds: ${JSON.stringify(tally)}\n`);
   return tally;
+}
+
+function campaignWithLines(nodes: readonly [number, number], count: number, more: object = {}) {
+  return campaign(nodes, count, { plan: (seed: number) => planWithLines(seed, nodes), ...more });
 }
 
 afterEach(() => void vi.restoreAllMocks());
@@ -31,6 +35,24 @@ test(
   "among so many that they pass messages on",
   async () => {
     const { relayed } = await campaign([15, 18], seeds(1, 4).length);
+    expect(relayed).toBeGreaterThan(100);
+  },
+  HOUR_MS,
+);
+
+test(
+  "among few subscribers with slow lines",
+  async () => {
+    const { delivered } = await campaignWithLines([2, 6], seeds(4, 50).length);
+    expect(delivered).toBeGreaterThan(10);
+  },
+  HOUR_MS,
+);
+
+test.runIf(isNightly)(
+  "among subscribers that pass messages on over slow lines",
+  async () => {
+    const { relayed } = await campaignWithLines([15, 18], seeds(1, 4).length);
     expect(relayed).toBeGreaterThan(100);
   },
   HOUR_MS,
@@ -66,6 +88,15 @@ describe("a planted fault is found:", () => {
   test("nobody asks for what was announced", async () => {
     vi.spyOn(Grafts.prototype, "onAnnounced").mockImplementation(() => {});
     await expect(partitions(2)).rejects.toThrow("lost: ");
+  });
+
+  test("large messages cross a line with three times their size", async () => {
+    const { publish } = Topic.prototype;
+    vi.spyOn(Topic.prototype, "publish").mockImplementation(function (this: Topic, value) {
+      return publish.call(this, this.name === "bulk" ? String(value).repeat(3) : value);
+    });
+    const once = campaignWithLines([2, 2], 1, { firstSeed: 2, maxTries: 0 });
+    await expect(once).rejects.toThrow(/lineBytes: .* bytes for /u);
   });
 
   test("a loss is kept secret", async () => {

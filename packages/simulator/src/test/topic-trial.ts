@@ -2,12 +2,16 @@
  * A trial of topics: nodes publish, subscribe and close topics, and a history outside the cluster notes who got what.
  *
  * Its checkers are named in errors: `repeated`, `reordered`, `lost` (published after `ready`, and neither delivered nor reported),
- * and `reported` (said to be lost, though a log has it, or more than was published).
+ * `reported` (said to be lost, though a log has it, or more than was published), and `lineBytes` (see line-transfer.ts).
  */
+import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
+import { planTrial } from "../campaign/trial-plan.ts";
 import type { Trial } from "../campaign/trial.ts";
+import { around } from "../network/place.ts";
 import type { VirtualCluster } from "../programs/virtual-cluster.ts";
 import type { VirtualPlatform } from "../programs/virtual-platform.ts";
+import { bulkFor, checkTransfer, drawLine, measureTransfer } from "./line-transfer.ts";
 
 /** What all trials of a campaign have done, to show that it was not idle. */
 export interface TopicTally {
@@ -33,6 +37,9 @@ interface Subscription {
 }
 
 const TOPICS = ["all", "some", "few"];
+const LINE_STREAM = 122;
+/** At this size, the first messages of a few nodes fill a line of 256 kbit/s. */
+const PADDED_BYTES = 2000;
 
 class TopicHistory {
   isFinished = false;
@@ -66,8 +73,11 @@ class TopicHistory {
   }
 }
 
-/** With an odd seed the logs are short, so that messages are lost. Every third seed has zones. */
-export function topicTrial(seed: number, tally: TopicTally): Trial {
+/**
+ * With an odd seed the logs are short, so that messages are lost. Every third seed has zones.
+ * @param hasLines whether messages are large, and bulk data crosses a slow line in the end
+ */
+export function topicTrial(seed: number, tally: TopicTally, hasLines = false): Trial {
   const history = new TopicHistory();
   const hasWholeLog = seed % 2 === 0;
   return {
@@ -76,7 +86,7 @@ export function topicTrial(seed: number, tally: TopicTally): Trial {
       tags: seed % 3 === 0 ? { zone: `${Number(name.slice(1)) % 3}` } : {},
     }),
     network: { latencyMs: [0.5, 1 + (seed % 20)] },
-    program: (node, platform) => void act(node, platform, history, tally),
+    program: (node, platform) => void act(node, platform, history, tally, hasLines),
     always: () => history.throwIfBroken(),
     check: async (cluster: VirtualCluster) => {
       await cluster.sleep("2s");
@@ -89,8 +99,57 @@ export function topicTrial(seed: number, tally: TopicTally): Trial {
       }
       history.throwIfBroken();
       if (fault() !== undefined) throw new Error(fault());
+      if (hasLines) await fillLine(cluster, seed, hasWholeLog);
     },
   };
+}
+
+/** The usual faults of a seed, among which up to three commands set or remove a line. */
+export function planWithLines(seed: number, nodes: readonly [number, number]): string {
+  const rng = new Sfc32(seed, LINE_STREAM);
+  const [first = "", ...faults] = planTrial(seed, { nodes }).trim().split("\n");
+  const size = Number(/\.\.n(\d+)/u.exec(first)?.[1]);
+  const command = (rate: string): string => `line n${1 + rng.below(size)} ${rate}`;
+  const rates = ["64kbit", "256kbit queue 50ms", "256kbit queue 2s", "2mbit", "off"];
+  for (let left = rng.below(3); left > 0; left--)
+    faults.splice(rng.below(faults.length), 0, command(rates[rng.below(rates.length)] as string));
+  return [first, command("256kbit"), "run 5s", ...faults].join("\n");
+}
+
+/** Publishes bulk data to or from a node with a slow line, and throws if too many bytes cross it. */
+async function fillLine(
+  cluster: VirtualCluster,
+  seed: number,
+  hasWholeLog: boolean,
+): Promise<void> {
+  const rng = new Sfc32(seed, LINE_STREAM + 1);
+  const line = drawLine(rng);
+  const { count, bytes } = bulkFor(line);
+  const [slow, other] = cluster.nodes as readonly [HearsayNode, HearsayNode];
+  const [publisher, reader] = rng.below(2) === 0 ? [slow, other] : [other, slow];
+  let settled = 0;
+  // A short log may lose messages, which ends the transfer if the loss is reported.
+  const onMissed = (missed: { count: number }): void =>
+    void (settled += hasWholeLog ? 0 : missed.count);
+  reader.topic("bulk").subscribe(() => void settled++, { onMissed });
+  await reader.topic("bulk").ready();
+  cluster.links.setLine(slow.name, line.bitsPerSecond);
+  cluster.links.setLatency(line.latencyMs, around(slow.name));
+  await cluster.sleep("3s");
+  const publish = async (): Promise<void> => {
+    for (let i = 0; i < count; i++) await publisher.topic("bulk").publish("x".repeat(bytes));
+  };
+  const what = `the topic of ${publisher.name} on the line of ${slow.name}`;
+  const transfer = await measureTransfer(
+    cluster,
+    slow,
+    { what, payloadBytes: count * bytes, receivers: 1 },
+    () => {
+      void publish();
+      return () => settled >= count;
+    },
+  );
+  for (const violation of checkTransfer(transfer)) throw new Error(`lineBytes: ${violation}`);
 }
 
 async function act(
@@ -98,6 +157,7 @@ async function act(
   platform: VirtualPlatform,
   history: TopicHistory,
   tally: TopicTally,
+  isPadded: boolean,
 ): Promise<void> {
   const open = new Map<string, Subscription>();
   /** Over all subscriptions of this process: a topic that is opened again repeats nothing. */
@@ -117,9 +177,9 @@ async function act(
     };
     open.set(topic, one);
     history.subscriptions.push(one);
-    node.topic<number>(topic).subscribe(
+    node.topic<number | string>(topic).subscribe(
       ({ value, hops }) => {
-        take(value);
+        take(Number(value));
         tally.delivered++;
         if (hops > 1) tally.relayed++;
       },
@@ -153,7 +213,8 @@ async function act(
       history.messages.push(message);
       // A node that has left takes no more.
       const refused = (): void => void (message.topic = "");
-      node.topic<number>(topic).publish(id).catch(refused);
+      const value = isPadded ? `${id}`.padEnd(PADDED_BYTES) : id;
+      node.topic<number | string>(topic).publish(value).catch(refused);
     }
   }
 }

@@ -2,6 +2,7 @@
  * The guarantees of gossip nodes and of topics in docs/guarantees.md, as functions of a history.
  * @module
  */
+import { checkTransfer } from "../line-transfer.ts";
 import { ALARM_CHECKERS } from "./alarm-checkers.ts";
 import { mayReject, mayReport } from "./allowed-errors.ts";
 import {
@@ -182,6 +183,11 @@ const CHECKERS = {
           yield `${nameOf(run)} received the rejected #${id}`;
       }
     }
+  },
+
+  *lineBytes({ transfers }) {
+    yield transfers.length;
+    for (const transfer of transfers) yield* checkTransfer(transfer);
   },
 } satisfies Record<string, Checker>;
 

@@ -5,9 +5,13 @@
  * @module
  */
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import { drawLine } from "../line-transfer.ts";
 import { protocolOf } from "./plan.ts";
-import type { GossipPlan, GossipStep, StepKind } from "./plan.ts";
+import type { GossipPlan, GossipStep, PlannedLine, StepKind } from "./plan.ts";
 import { planWideGossip } from "./wide-plan.ts";
+
+/** In this random stream, the seeds that once failed without slow lines draw none. */
+const LINE_STREAM = 1059;
 
 export function planFullGossip(seed: number): GossipPlan {
   const rng = new Sfc32(seed, 112);
@@ -23,5 +27,26 @@ export function planFullGossip(seed: number): GossipPlan {
   if (plan.usesMaps && plan.options.protocol === "plumtree")
     insert("busy map", rng.below(2) * rng.below(steps.length));
   if (plan.seedCount <= 2 && rng.below(2) === 0) insert("seeds close", steps.length);
-  return { ...plan, steps };
+  return withSlowLines({ ...plan, steps }, new Sfc32(seed, LINE_STREAM));
+}
+
+/** In a quarter of the plans, bulk data crosses a slow line, and a later step slows another node. */
+function withSlowLines(plan: GossipPlan, rng: Sfc32): GossipPlan {
+  if (rng.below(4) > 0) return plan;
+  const line = drawLine(rng);
+  const transfers = transfersOf(plan);
+  const transfer = transfers[rng.below(transfers.length)] as PlannedLine["transfer"];
+  const at = rng.below(plan.steps.length);
+  const step: GossipStep = { ...(plan.steps[at] as GossipStep), kind: "slow link" };
+  return { ...plan, line: { ...line, transfer }, steps: plan.steps.toSpliced(at, 0, step) };
+}
+
+function transfersOf({ options, usesMaps, size, pastRuns }: GossipPlan): PlannedLine["transfer"][] {
+  // Rumors repeat messages by design. Copying bulk data to many runs costs as much as many seeds.
+  if (options.protocol !== "plumtree" || size + pastRuns > 20) return ["none"];
+  // A log that is shorter than the data may lose messages, so the transfer would have no end.
+  const { maxCount, maxBytes } = options.repair ?? {};
+  const topic = (maxCount ?? maxBytes) === undefined ? (["topic"] as const) : [];
+  if (usesMaps) return ["first copy", "writes", ...topic];
+  return topic.length > 0 ? [...topic] : ["none"];
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { ClockStep } from "../clock-errors.ts";
+import type { LineTransfer } from "../line-transfer.ts";
 import type { GossipPlan, StepKind } from "./plan.ts";
 
 export interface SeenError {
@@ -124,6 +125,7 @@ export class GossipHistory {
   readonly writes: Write[] = [];
   readonly maps: SeenMap[] = [];
   readonly faults: Fault[] = [];
+  readonly transfers: LineTransfer[] = [];
   /** The steps that were possible when their time came. */
   readonly performed: StepKind[] = [];
   /** Exceptions that would end a process. */

@@ -6,6 +6,7 @@
 import { bytesEncoding } from "../../../../hearsay/src/entry/gossip.ts";
 import type { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import type { VirtualCluster } from "../../programs/index.ts";
+import type { Traffic } from "../line-transfer.ts";
 import type { GossipHistory, Run, SeenCall, SeenError } from "./history.ts";
 import type { GossipPlan } from "./plan.ts";
 import { SharedState } from "./shared-state.ts";
@@ -18,6 +19,7 @@ interface TopicNode {
   readonly name: string;
   start(): Promise<unknown>;
   close(): Promise<unknown>;
+  stats(): Traffic;
   on(type: "trouble", listener: (event: { readonly error: Error }) => void): unknown;
   topic(
     name: string,
@@ -91,6 +93,10 @@ export class GossipInstance {
 
   get isRunning(): boolean {
     return Math.min(this.run.closeMs, this.run.exitMs) === Infinity;
+  }
+
+  stats(): Traffic {
+    return this.#node.stats();
   }
 
   async start(): Promise<void> {

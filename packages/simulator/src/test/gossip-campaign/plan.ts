@@ -4,6 +4,7 @@
  */
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { GossipOptions } from "../../../../hearsay/src/entry/gossip.ts";
+import type { SlowLine } from "../line-transfer.ts";
 
 const PROTOCOLS = ["plumtree", "push", "pull", "pushpull"] as const;
 const TRAFFIC = ["publish", "burst", "large message", "quiet publisher"] as const;
@@ -60,6 +61,11 @@ export interface GossipStep {
   readonly forMs: number;
 }
 
+export interface PlannedLine extends SlowLine {
+  /** The bulk data that crosses the line before the first step. */
+  readonly transfer: "topic" | "first copy" | "writes" | "none";
+}
+
 export interface GossipPlan {
   readonly seed: number;
   readonly api: "createGossip" | "createNode";
@@ -92,6 +98,8 @@ export interface GossipPlan {
   readonly hasOneWayPartitions: boolean;
   /** The length of a partition in which the first nodes start, or 0. */
   readonly splitStartMs: number;
+  /** With a line, a "slow link" is one queue for all traffic of its node. */
+  readonly line?: PlannedLine | undefined;
   readonly steps: readonly GossipStep[];
 }
 

@@ -76,9 +76,15 @@ export class SharedState {
   }
 
   /** Sets a new key, which by default does not expire. */
-  async keep(copies = 0, lifeMs = Infinity): Promise<void> {
+  async keep(copies = 0, lifeMs = Infinity, bytes = 16): Promise<void> {
     const { plan, writes } = this.#history;
-    if (plan.usesMaps) await this.#perform("busy", `key${writes.length}`, lifeMs, 16, copies);
+    if (plan.usesMaps) await this.#perform("busy", `key${writes.length}`, lifeMs, bytes, copies);
+  }
+
+  /** Counts the values of this size in the busy map. */
+  countKeys(bytes: number): number {
+    const values = [...this.#open("busy").entries()];
+    return values.filter(([, [, padding]]) => padding.length === bytes).length;
   }
 
   #write(bytes: number): void {

@@ -11,6 +11,7 @@ import {
   mayReportClock,
   mustReportClock,
 } from "../clock-errors.ts";
+import { checkTransfer } from "../line-transfer.ts";
 import { destroyedWrites, destructionsAmong, mayBeDestroyed } from "./destructions.ts";
 import type { LifecycleHistory, MapContents, PublicCall, SeenError, SeenWrite } from "./history.ts";
 import { describeSeenError } from "./instance.ts";
@@ -149,6 +150,10 @@ const CHECKERS = {
   *"one taker"(history) {
     const second = secondTake(updatesOf(history));
     if (second !== undefined) yield `a value was taken again by ${JSON.stringify(second)}`;
+  },
+
+  *"bytes on a line"({ transfers }) {
+    for (const transfer of transfers) yield* checkTransfer(transfer);
   },
 } satisfies Record<string, (history: LifecycleHistory) => Iterable<string>>;
 

@@ -4,6 +4,7 @@
  */
 import type { Call } from "../agreement/linearizability.ts";
 import type { ClockStep } from "../clock-errors.ts";
+import type { LineTransfer } from "../line-transfer.ts";
 import type { LifecyclePlan } from "./plan.ts";
 
 export type MapContents = ReadonlyMap<string, number | undefined>;
@@ -73,6 +74,7 @@ export class LifecycleHistory {
   readonly loadedMs: Map<string, number> = new Map();
   readonly readyCopies: ReadyCopy[] = [];
   readonly finalCopies: FinalCopy[] = [];
+  readonly transfers: LineTransfer[] = [];
   /** `trouble` events, and exceptions that would end a process. */
   readonly troubles: SeenError[] = [];
   readonly log: string[] = [];

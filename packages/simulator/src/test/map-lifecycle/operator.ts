@@ -7,6 +7,7 @@
  */
 import { VirtualCluster, VirtualDatabase } from "../../programs/index.ts";
 import { errorAt } from "../clock-errors.ts";
+import { transferBulkMap } from "./bulk-map.ts";
 import { LifecycleHistory } from "./history.ts";
 import { LifecycleInstance } from "./instance.ts";
 import type { PlantedMapBug } from "./instance.ts";
@@ -68,6 +69,7 @@ class Operator {
         if (result instanceof Promise) await result;
       }
       await this.#finish();
+      await this.#fillLine();
     };
     await this.#cluster.run(play, { within: "30m" }).catch((cause: unknown) => {
       this.#history.troubles.push(new Error(`uncaught ${String(cause)}`, { cause }));
@@ -178,7 +180,7 @@ class Operator {
   }
 
   async #start(machines: readonly string[]): Promise<void> {
-    const { diskMs, hasDiscovery, opensAtStart, machines: all } = this.#plan;
+    const { diskMs, hasDiscovery, opensAtStart, line, machines: all } = this.#plan;
     const idle = machines.filter(
       (name) => (this.#instances.get(name)?.state ?? "exited") === "exited",
     );
@@ -190,6 +192,7 @@ class Operator {
         ...(this.#database && { database: this.#database }),
       });
       this.#cluster.disk(name).delayMs = diskMs?.[all.indexOf(name)] ?? 1;
+      if (name === line?.machine) this.#cluster.links.setLine(name, line.bitsPerSecond);
       const instance = new LifecycleInstance(node, this.#cluster, this.#history);
       this.#instances.set(name, instance);
       return instance;
@@ -400,6 +403,20 @@ class Operator {
         watched: new Map(replica?.watched),
       });
     }
+  }
+
+  async #fillLine(): Promise<void> {
+    const { line } = this.#plan;
+    const slow = this.#all.find(({ node }) => node.name === line?.machine);
+    const other = this.#all.find((instance) => instance !== slow);
+    if (line === undefined || slow === undefined || other === undefined) return;
+    const transfer = await transferBulkMap(
+      this.#cluster,
+      line,
+      [slow.node, other.node],
+      this.#plant,
+    );
+    this.#history.transfers.push(transfer);
   }
 
   /** The checkers report what a wait that times out has left undone. */

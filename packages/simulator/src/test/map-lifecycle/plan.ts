@@ -3,6 +3,8 @@
  * @module
  */
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import { drawLine } from "../line-transfer.ts";
+import type { SlowLine } from "../line-transfer.ts";
 
 const LEVELS = ["memory", "quorum", "database", "quorum"] as const;
 const WRITES = ["set", "set with a copy", "set everywhere", "delete"] as const;
@@ -41,6 +43,9 @@ const CLOCK_STREAM = 217;
 const TENANT_STREAM = 125;
 /** In this random stream, the seeds that once failed without `destroy()` draw none. */
 const DESTRUCTION_STREAM = 220;
+/** In this random stream, the seeds that once failed without a slow line draw none. */
+const LINE_STREAM = 370;
+const TRANSFERS = ["first copy", "writes", "repair", "hand-over"] as const;
 /** Longer than the detection of a crash and the copy to a new spare replica. */
 export const CALM_MS = 30_000;
 
@@ -61,6 +66,12 @@ export interface LifecycleStep {
   readonly verb: WriteVerb | UpdateVerb | LifecycleVerb | ClockVerb;
 }
 
+/** The line of one machine throughout a history, and the bulk data that crosses it in the end. */
+export interface MachineLine extends SlowLine {
+  readonly machine: string;
+  readonly transfer: (typeof TRANSFERS)[number];
+}
+
 export interface LifecyclePlan {
   readonly seed: number;
   readonly level: (typeof LEVELS)[number];
@@ -74,6 +85,7 @@ export interface LifecyclePlan {
   readonly opensAtStart: boolean;
   /** Whether the operator meets the conditions under which the manual guarantees updates. */
   readonly isCareful: boolean;
+  readonly line?: MachineLine | undefined;
   readonly steps: readonly LifecycleStep[];
 }
 
@@ -124,12 +136,20 @@ export function planLifecycle(seed: number): LifecyclePlan {
     hasDiscovery: rng.below(3) > 0,
     opensAtStart,
     isCareful: level !== "database" && rng.below(3) > 0,
+    line: lineOf(machines, new Sfc32(seed, LINE_STREAM)),
     steps: withDestructions(withClocks, machines, new Sfc32(seed, DESTRUCTION_STREAM)),
   };
 }
 
 export function isClockVerb(verb: string): verb is ClockVerb {
   return verb in CLOCK_ERRORS_MS;
+}
+
+/** Gives one machine a slow line in a quarter of the plans. */
+function lineOf(machines: readonly string[], rng: Sfc32): MachineLine | undefined {
+  if (rng.below(4) > 0) return undefined;
+  const pick = <T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
+  return { ...drawLine(rng), machine: pick(machines), transfer: pick(TRANSFERS) };
 }
 
 /**
