@@ -47,8 +47,10 @@ it("offers a slow line that drops packets of its node, and shows it until it is 
   const start = "cluster a b c d preset=local seed=7\nrun 1s";
   const slowed = `${start}\n${commandAt(start, 1000)}\nrun 20s`;
   const [run] = runCluster(`${slowed}\n${commandAt(slowed, 21_000)}\nrun 5s\nline b 1mbit\ncalm`);
-  const limited = [999, 1000, 21_000, run.endsAt].map((at) => [...momentOf(run, at).limited]);
-  expect(limited).toEqual([[], ["a"], [], []]);
+  const limited = [999, 1000, 21_000, run.endsAt].map((at) =>
+    [...momentOf(run, at).limited].join(),
+  );
+  expect(limited).toEqual(["", "a", "", ""]);
   const lost = run.packets.filter((packet) => packet.lost);
   expect(lost.length).toBeGreaterThan(0);
   expect(lost.filter(({ from, to, at }) => (from !== "a" && to !== "a") || at > 21_000)).toEqual(
