@@ -54,6 +54,16 @@ interface IteratorLimits<E> extends EventBuffer {
    * an event that arrives before a waiting reader has had a chance to run.
    */
   readonly isHistory?: (event: E) => boolean;
+  /** Replaces `maxEvents` and `maxBytes`, for a reader that slows the source of its events. */
+  readonly backlog?: Backlog;
+}
+
+/** Follows the number of bytes in the buffer of an iterator. */
+interface Backlog {
+  /** Reports an added event or, if `bytes` is negative, a dropped event. */
+  onQueued(bytes: number): void;
+  onRead(bytes: number): void;
+  maxBytes(): number;
 }
 
 type EmitterCalls = Pick<Calls, "notify"> & Partial<Pick<Calls, "waits">>;
@@ -92,6 +102,7 @@ export class Emitter<E extends Typed> {
   #nested: Nested<E>[] | undefined;
   /** The nesting depth of the event being emitted, or -1 if there is none. */
   #depth = -1;
+  #bytes = 0;
   readonly #iterators = new LazySet<BufferedIterator<E>>();
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
@@ -119,12 +130,26 @@ export class Emitter<E extends Typed> {
     return this.#missed;
   }
 
+  /** The size of the event that listeners are receiving, as the buffer of an iterator counts it. */
+  get eventBytes(): number {
+    return EVENT_BYTES + this.#bytes;
+  }
+
   /** Calls `listener` for every event of a type, until you call the returned function. */
   on<T extends E["type"]>(
     type: T,
     listener: (event: Extract<E, { type: T }>) => void,
   ): Unsubscribe {
     return this.#add(type, listener, listener);
+  }
+
+  /** Like `on`, but calls `wrapper` in place of the listener. */
+  onWrapped<T extends E["type"]>(
+    type: T,
+    listener: (event: Extract<E, { type: T }>) => void,
+    wrapper: (event: Extract<E, { type: T }>) => void,
+  ): void {
+    this.#add(type, listener, wrapper);
   }
 
   /** Calls `listener` for the next event of a type. */
@@ -176,6 +201,7 @@ export class Emitter<E extends Typed> {
     const wasClosed = this.#isClosed;
     const listeners = (this.#called = this.#listeners.get(event.type));
     this.#depth = depth;
+    this.#bytes = bytes;
     if (this.#iterators.size > 0) {
       for (const iterator of this.#iterators)
         this.#missed += iterator.push(event, EVENT_BYTES + bytes);
@@ -292,16 +318,20 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
       reader({ done: false, value: event });
       return 0;
     }
-    const { maxEvents, maxBytes, isHistory } = this.#limits;
+    const { maxEvents, maxBytes, isHistory, backlog } = this.#limits;
     const before = this.#missed;
     const count = this.#isWaking || isHistory?.(event) === true ? 0 : 1;
     this.#buffer.push({ event, bytes, count });
     this.#bytes += bytes;
     this.#count += count;
-    while (this.#count > maxEvents || this.#bytes > maxBytes) {
+    backlog?.onQueued(bytes);
+    const buffered = this.#bytes;
+    const limit = backlog?.maxBytes() ?? maxBytes;
+    while ((this.#count > maxEvents && backlog === undefined) || this.#bytes > limit) {
       this.#shift();
       this.#missed++;
     }
+    if (this.#bytes < buffered) backlog?.onQueued(this.#bytes - buffered);
     return this.#missed - before;
   }
 
@@ -318,8 +348,12 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
       this.#missed = 0;
       return Promise.resolve({ done: false, value });
     }
+    const buffered = this.#bytes;
     const value = this.#shift();
-    if (value !== undefined) return Promise.resolve({ done: false, value });
+    if (value !== undefined) {
+      this.#limits.backlog?.onRead(buffered - this.#bytes);
+      return Promise.resolve({ done: false, value });
+    }
     if (this.#ended) return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve) => this.#waiting.push(resolve));
   }

@@ -32,6 +32,7 @@ function scripted() {
     pubSub: {
       name: "",
       mustWait: (topic: string) => state.blocked.has(topic),
+      mustWaitForReaders: () => false,
       receivers: () => new Set(["b", "flushed"]),
     },
     broadcast: {

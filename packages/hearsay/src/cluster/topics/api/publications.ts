@@ -8,8 +8,8 @@
  * that subscribers can detect a loss.
  *
  * The queue applies back-pressure and keeps the order of each topic. A publication waits in the
- * queue for the node's first attempt to join, and for capacity at the receivers. A flooded
- * publication also waits for the overlay. A blocked topic does not delay other topics.
+ * queue for the node's first attempt to join, for capacity at the receivers, and for slow readers.
+ * A flooded publication also waits for the overlay. A blocked topic does not delay other topics.
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
@@ -36,7 +36,11 @@ import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
 import { checkPayload } from "../../../runtime/encoding/payload.ts";
 import type { BroadcastTenants } from "./broadcast-tenants.ts";
-import type { Delivery, ResolvedTopicOptions } from "../../../gossip/topic/api/topic-options.ts";
+import type {
+  Delivery,
+  Pace,
+  ResolvedTopicOptions,
+} from "../../../gossip/topic/api/topic-options.ts";
 import { publicationOverflow } from "../../../gossip/topic/api/topic-limits.ts";
 import type { Directory } from "../../directory/index.ts";
 import type { Skipped } from "../../../gossip/ordering/index.ts";
@@ -80,6 +84,7 @@ export interface TopicNode extends RunningTopics {
 interface Queued extends Waiter<void> {
   readonly command: PublishCommand;
   readonly delivery: Delivery;
+  readonly pace: Pace;
 }
 
 /**
@@ -91,6 +96,7 @@ interface OpenBatch {
   readonly epoch: number;
   readonly number: number;
   readonly askAfterMs: number | undefined;
+  readonly pace: Pace;
   readonly trace: string | undefined;
   count: number;
   /**
@@ -142,6 +148,8 @@ export class Publications {
   readonly #progress = new Waiters();
   readonly #handOvers = new LazySet<number>();
   #ticket = 0;
+  /** The number of flushes of all topics that wait for the queue. */
+  #finalFlushes = 0;
   #isClosed = false;
 
   /** @param deliver delivers a message to the subscribers on this node */
@@ -181,7 +189,7 @@ export class Publications {
   publish(
     topic: string,
     payload: Uint8Array,
-    { delivery, askAfterMs }: ResolvedTopicOptions<unknown>,
+    { delivery, askAfterMs, pace }: ResolvedTopicOptions<unknown>,
     activeTrace?: string,
   ): Promise<void> | undefined {
     const node = this.#host.need() as TopicNode;
@@ -195,8 +203,8 @@ export class Publications {
     const fits = activeTrace !== undefined && payload.length + utf8Size(activeTrace) <= limit;
     const trace = fits ? activeTrace : undefined;
     const command = { type: "publish", topic, payload, askAfterMs, trace } as const;
-    if (!this.#isQueued(topic) && this.#hasCapacity(node, topic, delivery)) {
-      return void this.#send(node, command, delivery);
+    if (!this.#isQueued(topic) && this.#hasCapacity(node, topic, delivery, pace)) {
+      return void this.#send(node, command, delivery, pace);
     }
     const bytes = this.#queuedBytes + payload.length;
     const overflow = publicationOverflow(this.#queue.length, bytes);
@@ -204,7 +212,7 @@ export class Publications {
     this.#queuedBytes = bytes;
     this.#queued.set(topic, (this.#queued.get(topic) ?? 0) + 1);
     return new Promise((resolve, reject) => {
-      this.#queue.push({ command: ownedCopyOf(command), delivery, resolve, reject });
+      this.#queue.push({ command: ownedCopyOf(command), delivery, pace, resolve, reject });
     });
   }
 
@@ -219,7 +227,7 @@ export class Publications {
    * mail.
    */
   name({ topic, epoch, number }: Delivered): void {
-    this.#pack(topic, epoch, number, undefined, undefined);
+    this.#pack(topic, epoch, number, undefined, undefined, "slowest");
   }
 
   /** Publishes the queued messages for which there is capacity. */
@@ -232,15 +240,15 @@ export class Publications {
     let seen = 0;
     for (const queued of this.#queue) {
       if (blocked.size === this.#queued.size) break;
-      const { command, delivery } = queued;
+      const { command, delivery, pace } = queued;
       const { topic } = command;
       seen++;
-      if (blocked.has(topic) || !this.#hasCapacity(node, topic, delivery)) {
+      if (blocked.has(topic) || !this.#hasCapacity(node, topic, delivery, pace)) {
         blocked.add(topic);
         left.push(queued);
         continue;
       }
-      this.#send(node, command, delivery);
+      this.#send(node, command, delivery, pace);
       const count = (this.#queued.get(topic) ?? 0) - 1;
       if (count > 0) this.#queued.set(topic, count);
       else if (this.#queued.delete(topic)) this.#progress.resolve();
@@ -266,7 +274,13 @@ export class Publications {
    */
   async flush(topic: string | undefined): Promise<void> {
     if (!this.#hasPublished) return;
+    const isFinal = topic === undefined && this.#isQueued(topic);
+    if (isFinal) {
+      this.#finalFlushes++;
+      this.release();
+    }
     await this.#until(() => !this.#isQueued(topic));
+    if (isFinal) this.#finalFlushes--;
     const node = this.#host.running as TopicNode | undefined;
     if (node === undefined) return;
     await Promise.all([this.#flushStreams(node, topic), this.#flushBroadcasts(node)]);
@@ -294,6 +308,7 @@ export class Publications {
     { machine, pubSub, broadcast }: TopicNode,
     topic: string,
     delivery: Delivery,
+    pace: Pace,
   ): boolean {
     const { clock, rng } = this.#ports;
     const joined = this.#host.firstJoin();
@@ -302,11 +317,14 @@ export class Publications {
       this.#awaitsJoin = true;
       return false;
     }
+    // A node that shuts down has little time, so a slow subscriber must not cost the others their
+    // messages.
+    const isFinal = this.#finalFlushes > 0;
     const isCongested =
       delivery === "tree"
-        ? pubSub.mustWait(topic)
+        ? pubSub.mustWait(topic, isFinal ? "fastest" : pace)
         : machine.isCongested && machine.isWaitedFor(clock.now());
-    if (isCongested) {
+    if (isCongested || (!isFinal && pubSub.mustWaitForReaders(topic, pace))) {
       this.#cancelPoll ??= clock.wake(later(clock.now(), POLL_MS), () => {
         this.#cancelPoll = undefined;
         this.release();
@@ -327,7 +345,12 @@ export class Publications {
     return this.#hasLinkWaitEnded;
   }
 
-  #send({ driver, epoch }: TopicNode, command: PublishCommand, delivery: Delivery): void {
+  #send(
+    { driver, epoch }: TopicNode,
+    command: PublishCommand,
+    delivery: Delivery,
+    pace: Pace,
+  ): void {
     if (delivery !== "tree") {
       this.#broadcast++;
       // The name of each of these deliveries is also the name of the tenant that implements it.
@@ -335,7 +358,7 @@ export class Publications {
     }
     const { topic, payload, askAfterMs, trace } = command;
     const number = ++this.#number;
-    this.#pack(topic, epoch, number, payload, askAfterMs, trace);
+    this.#pack(topic, epoch, number, payload, askAfterMs, pace, trace);
     this.#deliver({
       type: "delivered",
       topic,
@@ -358,6 +381,7 @@ export class Publications {
     number: number,
     payload: Uint8Array | undefined,
     askAfterMs: number | undefined,
+    pace: Pace,
     trace?: string,
   ): void {
     const size = payload === undefined ? 0 : packedSize(payload.length);
@@ -365,7 +389,10 @@ export class Publications {
     // batch.
     for (let open = this.#batch; open !== undefined; open = this.#batch) {
       const isAlike =
-        open.topic === topic && open.askAfterMs === askAfterMs && open.trace === trace;
+        open.topic === topic &&
+        open.askAfterMs === askAfterMs &&
+        open.pace === pace &&
+        open.trace === trace;
       const isNext = open.epoch === epoch && open.number + open.count === number;
       const fits = open.count < MAX_BATCH_MESSAGES && open.bytes + size <= BATCH_BYTES;
       if (isAlike && isNext && fits && (size === 0) === (open.bytes === 0)) break;
@@ -382,10 +409,20 @@ export class Publications {
         count: 1,
         payloads,
         askAfterMs,
+        pace,
         trace,
       });
     }
-    const batch = (this.#batch ??= { topic, epoch, number, askAfterMs, trace, count: 0, bytes: 0 });
+    const batch = (this.#batch ??= {
+      topic,
+      epoch,
+      number,
+      askAfterMs,
+      pace,
+      trace,
+      count: 0,
+      bytes: 0,
+    });
     batch.count++;
     if (payload !== undefined) {
       batch.bytes = packPayload(
@@ -407,7 +444,7 @@ export class Publications {
   /** @param sharesFrame whether another batch follows immediately, and may share the frame */
   #sendBatch(sharesFrame: boolean): void {
     if (this.#batch === undefined) return;
-    const { topic, epoch, number, count, askAfterMs, trace, bytes } = this.#batch;
+    const { topic, epoch, number, count, askAfterMs, pace, trace, bytes } = this.#batch;
     this.#batch = undefined;
     const packed = bytes === 0 ? undefined : this.#buffer?.subarray(0, bytes);
     const payloads = packed && BATCHES.copyOf(packed);
@@ -419,6 +456,7 @@ export class Publications {
       count,
       payloads,
       askAfterMs,
+      pace,
       trace,
     } as const;
     const node = this.#host.running as TopicNode | undefined;

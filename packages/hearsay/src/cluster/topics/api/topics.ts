@@ -23,6 +23,7 @@ import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { Publications, soon } from "./publications.ts";
 import type { TopicNode, TopicsHost } from "./publications.ts";
+import type { ReadersBehind } from "../../../gossip/topic/api/readers.ts";
 import { Topic } from "../../../gossip/topic/api/topic.ts";
 import type { TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
 import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
@@ -235,6 +236,10 @@ export class Topics implements Subsystem, TopicOwner {
     if (this.host.running === undefined) return;
     if (this.#undeclared.size === 0) soon(this.clock, () => this.#declare());
     this.#undeclared.add(name);
+  }
+
+  onReaders(topic: string, behind: ReadersBehind): void {
+    this.publications.command({ type: "readers", topic, behind });
   }
 
   closeTopic(name: string): Promise<void> {

@@ -214,5 +214,6 @@ function messageOf(
     reach: feed.reach,
     payloads: payloadsOf(batch),
     trace: batch.trace,
+    isUnpaced: stream.isPaced ? undefined : true,
   };
 }

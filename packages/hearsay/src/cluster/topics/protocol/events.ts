@@ -3,6 +3,8 @@
  * @module
  */
 import type { Traced } from "../../../core/codec/index.ts";
+import type { ReadersBehind } from "../../../gossip/topic/api/readers.ts";
+import type { Pace } from "../../../gossip/topic/api/topic-options.ts";
 
 /** Consecutively numbered messages of one publisher on one topic. */
 export interface TopicMessages {
@@ -27,6 +29,8 @@ export type PubSubCommand =
   /** Asks the directory for the subscribers, before the first publication. */
   | { readonly type: "wake" }
   | PublishBatch
+  /** Asks the publishers to wait for this node's readers, or to continue. Repeat it every second. */
+  | { readonly type: "readers"; readonly topic: string; readonly behind: ReadersBehind }
   /** Reports that a message has arrived outside its stream: by flood, rumor or mail. */
   | ({ readonly type: "arrived"; readonly topic: string; readonly number: number } & TopicOrigin)
   /**
@@ -49,6 +53,8 @@ export interface PublishBatch extends TopicMessages, Traced {
    */
   readonly payloads: Uint8Array | undefined;
   readonly askAfterMs: number | undefined;
+  /** @default "slowest" */
+  readonly pace?: Pace;
 }
 
 /**
@@ -61,6 +67,8 @@ export interface BatchReceived extends TopicMessages, TopicOrigin, Traced {
   readonly hops: number;
   /** A lower bound on the time since the messages were published. */
   readonly ageMs: number;
+  /** Whether the publisher waits for the slowest reader. */
+  readonly isPaced: boolean;
 }
 
 /** Reports that `count` messages with numbers between `from` and `to` will never arrive. */

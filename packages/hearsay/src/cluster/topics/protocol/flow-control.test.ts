@@ -4,7 +4,8 @@ import { FlowControl } from "./flow-control.ts";
 
 test.each([
   [true, ["free", "slow"], true],
-  [true, ["free", "stuck", "down"], false],
+  [true, ["free", "stuck"], true],
+  [true, ["free", "unresponsive", "down"], false],
   [false, ["free", "slow"], false],
 ])(
   "if the log is full (%s) and the few subscribers are %j, a new topic waits: %s",
@@ -18,7 +19,8 @@ test.each([
         zoneOf: () => "",
         zone: "",
       } as unknown as DirectoryView,
+      undefined as never,
     );
-    expect(flow.mustWait("news")).toBe(mustWait);
+    expect(flow.mustWait("news", "slowest")).toBe(mustWait);
   },
 );

@@ -39,6 +39,7 @@ import type {
   TenantWire,
 } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
+import type { Pace } from "../../../gossip/topic/api/topic-options.ts";
 import { EagerPush, feedOf } from "./eager-push.ts";
 import type {
   MessagesLost,
@@ -51,6 +52,7 @@ import { ExpectedMessages } from "./expected-messages.ts";
 import { FlowControl } from "./flow-control.ts";
 import { Grafts } from "./grafts.ts";
 import { StreamHandOvers } from "./hand-overs.ts";
+import type { LogLimits } from "./held-batches.ts";
 import { LazyPush } from "./lazy-push.ts";
 import type { LazyPushConfig } from "./lazy-push.ts";
 import { unpackPayloads } from "../../../gossip/broadcast/packed-payloads.ts";
@@ -58,10 +60,11 @@ import { StreamPublishers } from "./publishers.ts";
 import { StreamRetention } from "./retention.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
+import { SlowReaders } from "./slow-readers.ts";
 import { headNumber, isRelay, batchAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
-import type { LogLimits, TopicRow } from "./streams.ts";
+import type { TopicRow } from "./streams.ts";
 import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
 import type {
   Edge,
@@ -112,6 +115,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   private readonly handOvers: StreamHandOvers;
   private readonly publishers: StreamPublishers;
   private readonly retention: StreamRetention;
+  private readonly readers: SlowReaders;
   private readonly expected = new ExpectedMessages();
 
   /**
@@ -145,21 +149,30 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.handOvers = new StreamHandOvers(streams, grafts, peers, directory);
     this.publishers = new StreamPublishers(directory);
     this.retention = new StreamRetention(streams, grafts, this.publishers, directory);
-    this.#flow = new FlowControl(streams, queues, this.handOvers, directory);
+    this.readers = new SlowReaders(directory);
+    this.#flow = new FlowControl(streams, queues, this.handOvers, directory, this.readers);
   }
 
   get deadline(): Instant {
-    const edges = earlier(this.lazy.deadline, this.grafts.deadline);
-    const peers = earlier(earlier(this.queues.deadline, this.silent.deadline), this.reshapeAt);
+    const edges = earlier(earlier(this.lazy.deadline, this.grafts.deadline), this.streams.deadline);
+    const peers = earlier(
+      earlier(this.queues.deadline, this.silent.deadline),
+      earlier(this.readers.deadline, this.reshapeAt),
+    );
     return earlier(
       earlier(edges, peers),
       earlier(this.expected.deadline, this.handOvers.multicasts.deadline),
     );
   }
 
-  /** Returns whether back-pressure makes a publication on this topic wait for `subscribersFree`. */
-  mustWait(topic: string): boolean {
-    return this.#flow.mustWait(topic);
+  /** Returns whether the network makes a publication on this topic wait for `subscribersFree`. */
+  mustWait(topic: string, pace: Pace): boolean {
+    return this.#flow.mustWait(topic, pace);
+  }
+
+  /** Like `mustWait`, but for slow readers. */
+  mustWaitForReaders(topic: string, pace: Pace): boolean {
+    return this.#flow.mustWaitForReaders(topic, pace);
   }
 
   /**
@@ -258,6 +271,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "subscribe":
         this.#subscribe(command.topic, command.isSubscribed, context);
         return this.handOvers.reviewAll(context);
+      case "readers":
+        this.readers.setOwn(command.topic, command.behind, context);
+        return command.behind === "all" ? undefined : context.effects.notify(FREE);
       case "wake":
         return context.effects.signalDirectory({ type: "wake" });
       case "arrived":
@@ -291,6 +307,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       this.eager.reshape(stream, 1);
     }
     stream.askAfterMs = command.askAfterMs ?? 0;
+    stream.isPaced = command.pace !== "fastest";
     const position = stream.head + 1;
     const batch = {
       position,
@@ -316,6 +333,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         const stream = this.streams.get(message.id);
         return stream === undefined ? undefined : this.eager.onPrune(stream, peer);
       }
+      case "readersBehind":
+        if (this.streams.topic(message.topic)?.own === undefined && message.isAny) return;
+        this.readers.onMessage(message, peer, context.now);
+        return message.isAll ? undefined : context.effects.notify(FREE);
       case "streamAck":
         return this.handOvers.multicasts.onAck(peer, message.id, [], context);
       case "streamMulticast": {
@@ -348,7 +369,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     this.queues.onDown(peer, reason === "replaced", affected, now);
     this.grafts.onSourceLost(peer, now);
-    if (reason === "refused") this.grafts.onEnded(peer, now);
+    if (reason === "refused") {
+      this.grafts.onEnded(peer, now);
+      this.readers.forget(peer);
+    }
     this.#onProcessGone(peer, context);
     effects.notify(FREE);
   }
@@ -358,6 +382,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (signal.type !== "peerDown") return;
     this.queues.forget(signal.peer);
     this.silent.forget(signal.peer);
+    this.readers.forget(signal.peer);
     if (this.#peers.has(signal.peer)) this.publishers.onGone(this.#peers.nameOf(signal.peer));
     if (signal.reason === "left") this.grafts.onEnded(signal.peer, context.now);
     else this.grafts.onSourceLost(signal.peer, context.now);
@@ -373,10 +398,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   #onTimeout(context: PubSubContext): void {
     if (this.reshapeAt !== NEVER) this.#reshape(context);
     if (this.silent.timeout(context)) this.#reroute(context);
-    for (let peer; (peer = this.queues.takeDue(context.now)) !== undefined;) {
+    for (let peer; (peer = this.queues.takeDue(context)) !== undefined;) {
       if (this.queues.stateOf(peer) === "down") this.#release(peer, context);
-      else context.effects.notify(FREE);
+      else if (this.queues.stateOf(peer) !== "slow") context.effects.notify(FREE);
     }
+    if (this.readers.timeout(context.now)) context.effects.notify(FREE);
     this.lazy.timeout(context);
     for (const [stream, end] of this.grafts.timeout(context)) {
       this.#onSourceless(stream, end, context);
@@ -493,6 +519,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
+    stream.isPaced = message.isUnpaced !== true;
     const isOffered = this.#isLargeAndLate(stream, message, peer, context);
     this.#follow(stream, message, peer, true, context);
     eager.refresh(stream);
@@ -516,6 +543,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       lazy.toSuccessor(stream, 0, context);
     }
     const { name } = stream;
+    this.readers.onBatch(name, context);
     const isPromised = publishedAt >= topic.readyAt;
     if (payloads === undefined) {
       return expected.onNamed(name, number, count, isPromised, now);
@@ -536,6 +564,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       payloads,
       hops,
       ageMs,
+      isPaced: stream.isPaced,
       trace,
     });
   }
@@ -636,6 +665,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       this.unsettled.add(name);
       return void this.#note(name, context.now);
     }
+    this.readers.setOwn(name, "none", context);
     this.unsettled.delete(name);
     topic.successor = undefined;
     for (const stream of topic.streams ?? []) if (!stream.isOwn) this.#leave(stream, context);

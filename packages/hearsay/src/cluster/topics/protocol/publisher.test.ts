@@ -152,15 +152,21 @@ describe("back-pressure", () => {
     expect(node.session("sessionFree", 1).take(/:/)).toEqual([]);
   });
 
-  test("ends after a second if another subscriber reads", () => {
-    const node = blocked([1, 2]).publish().run(500).session("sessionFull", 1);
-    expect(node.timeline(5000)).toEqual(["@500 subscribersFree"]);
+  test("lasts while a slow subscriber makes progress, unless the pace is fastest", () => {
+    const node = blocked([1, 2]).publish().run(60_000);
+    expect([node.mustWait, node.machine.mustWait("t", "fastest")]).toEqual([true, false]);
+    expect(node.session("sessionFull", 2).publish().machine.mustWait("t", "fastest")).toBe(true);
+  });
+
+  test("ends after a second without progress if another subscriber reads", () => {
+    const node = blocked([1, 2]).silence(1).publish().run(500).session("sessionFull", 1);
+    expect(node.timeline(1000)).toEqual(["@500 subscribersFree"]);
     expect(node.mustWait).toBe(false);
     expect(node.sessionDown(2, "refused").mustWait).toBe(true);
   });
 
   test("lasts while the only subscriber is stuck and lacks a batch, until it is dead", () => {
-    const node = blocked([1]).run(5000);
+    const node = blocked([1]).silence(1).run(5000);
     expect([node.mustWait, node.publish().mustWait]).toEqual([false, true]);
     expect([node.clear().peerDown(1, "failed").take(), node.mustWait]).toEqual([
       ["subscribersFree"],
@@ -201,7 +207,7 @@ describe("back-pressure", () => {
       node.publish(round === 0 ? 3 : 2, logged(1000));
       expect(node.mustWait).toBe(false);
       expect(node.publish(1, logged(1000)).mustWait).toBe(true);
-      expect(node.machine.mustWait("without subscribers")).toBe(false);
+      expect(node.machine.mustWait("without subscribers", "slowest")).toBe(false);
       expect(
         node
           .clear()
@@ -212,11 +218,26 @@ describe("back-pressure", () => {
     }
   });
 
-  test("holds evicted batches for a slow subscriber, but not for a stuck one", () => {
+  test("holds evicted batches for a subscriber until it has been silent for 5 s", () => {
     const node = () => blocked([1, 2], { maxCount: 1 }).publish(3);
     const freed = (one: ScriptedPubSub) => one.clear().session("sessionFree", 1).take(/^1/);
-    expect(freed(node())).toEqual(["1: batch 2", "1: batch 3", "1: batch 4", "1: have 4"]);
-    expect(freed(node().run(1000))).toEqual(["1: gone 3", "1: batch 4", "1: have 4"]);
+    const all = ["1: batch 2", "1: batch 3", "1: batch 4", "1: have 4"];
+    expect(freed(node().run(60_000))).toEqual(all);
+    expect(freed(node().silence(1).run(4000))).toEqual(all);
+    expect(freed(node().silence(1).run(5000))).toEqual(["1: gone 3", "1: batch 4", "1: have 4"]);
+  });
+
+  test("with the pace fastest, holds evicted batches for a slower subscriber for 5 s", () => {
+    const node = () => blocked([1, 2], { maxCount: 1 }).publish(3, { pace: "fastest" });
+    const first = (one: ScriptedPubSub) => one.clear().session("sessionFree", 1).take(/^1/)[0];
+    expect([first(node().run(4999)), first(node().run(5000))]).toEqual(["1: batch 2", "1: gone 3"]);
+  });
+
+  test("holds a large stream for subscribers behind relays until they confirm it", () => {
+    const node = publisher(MANY, { maxCount: 1 }).publish(3, logged(200_000)).pause(60_000);
+    node.command({ type: "wake" });
+    expect([node.mustWait, node.machine.mustWait("t", "fastest")]).toEqual([true, false]);
+    expect(history(node)[0]).toBe("12: batch 1 grafted");
   });
 
   test.for([

@@ -6,7 +6,15 @@
  * copy of the messages.
  * @module
  */
-import { Deadlines, later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import {
+  CONVERGENCE_MS,
+  Deadlines,
+  later,
+  LazyMap,
+  NEVER,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import type { PubSubContext, PubSubMessage } from "./wire.ts";
 
@@ -16,10 +24,11 @@ import type { PubSubContext, PubSubMessage } from "./wire.ts";
  */
 export const SEND_QUEUE_BYTES: number = 256 << 10;
 /**
- * How long publishers wait for a subscriber that reads nothing while other subscribers do read. A
- * short pause then loses no messages, and a hung member stalls a topic only once.
+ * The interval at which a full queue is checked for progress. Publishers wait at least this long
+ * for a subscriber that reads nothing, so a hung member stalls a topic only briefly.
  */
-const SLOW_TIMEOUT_MS = RESPONSE_MS;
+const CHECK_MS = RESPONSE_MS;
+const UNRESPONSIVE_MS = CONVERGENCE_MS;
 /**
  * A subscriber whose address refuses connections is retried after this time, until it is declared
  * dead. The delay prevents a busy loop of connection attempts.
@@ -32,10 +41,10 @@ const RETRY_MS = 1000;
 const MESSAGE_BYTES = 128;
 
 /**
- * The state of a send queue. A full queue is `slow` at first, and becomes `stuck` after
- * `SLOW_TIMEOUT_MS`.
+ * The state of a send queue. A full queue is `slow` while its session makes progress, `stuck` when
+ * the progress has stopped, and `unresponsive` when it has stopped for 5 s.
  */
-export type SendQueueState = "free" | "slow" | "stuck" | "down";
+export type SendQueueState = "free" | "slow" | "stuck" | "unresponsive" | "down";
 
 interface TopicSendQueue {
   state: SendQueueState;
@@ -95,7 +104,7 @@ export class TopicSendQueues {
     const queue = this.queues.get(peer);
     if (queue?.state !== "free") return;
     queue.state = "slow";
-    this.timers.set(peer, later(now, SLOW_TIMEOUT_MS));
+    this.timers.set(peer, later(now, CHECK_MS));
   }
 
   /**
@@ -126,13 +135,18 @@ export class TopicSendQueues {
   }
 
   /**
-   * Returns the next peer whose timer is due. Its queue has either just become `stuck`, or is
-   * `down` and must be released.
+   * Returns the next peer whose timer is due. Its queue has either just been checked for progress,
+   * or is `down` and must be released.
    */
-  takeDue(now: Instant): PeerId | undefined {
+  takeDue({ now, effects }: PubSubContext): PeerId | undefined {
     const peer = this.timers.next === NEVER ? undefined : this.timers.takeDue(now);
     const queue = peer === undefined ? undefined : this.queues.get(peer);
-    if (queue?.state === "slow") queue.state = "stuck";
+    if (peer === undefined || queue === undefined || queue.state === "down") return peer;
+    const since = Math.min(now, effects.silentSince?.(peer) ?? NEVER) as Instant;
+    const stuckAt = later(since, ROUND_TRIP_MS);
+    if (now < stuckAt) queue.state = "slow";
+    else queue.state = now - since < UNRESPONSIVE_MS ? "stuck" : "unresponsive";
+    this.timers.set(peer, now < stuckAt ? stuckAt : later(now, CHECK_MS));
     return peer;
   }
 

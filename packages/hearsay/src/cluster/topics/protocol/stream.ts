@@ -8,9 +8,14 @@
  * @module
  */
 import type { Traced } from "../../../core/codec/index.ts";
-import { NO_PEER } from "../../../core/kernel/index.ts";
+import { CONVERGENCE_MS, later, NO_PEER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { StreamEnd, StreamName } from "./wire.ts";
+
+/** An estimate of the memory that a batch takes in addition to its payloads. */
+const BATCH_OVERHEAD_BYTES = 256;
+/** How long a batch is recent. That is several times what it takes to bypass a paused relay. */
+const RECENT_MS = CONVERGENCE_MS;
 
 /** A batch of messages that were published together. A batch is never split or joined. */
 export interface Batch extends Traced {
@@ -65,6 +70,12 @@ export interface TopicStream {
   /** The batches of this stream that are in the log, starting at the index `firstBatch`. */
   batches: (KeptBatch | undefined)[];
   firstBatch: number;
+  /** The size of `batches`. */
+  bytes: number;
+  /** At the publisher: the number of batches that are still held although they are not recent. */
+  overdue: number;
+  /** Whether the publisher waits for the slowest subscriber. */
+  isPaced: boolean;
   /** The publisher's `askAfterMs` option, or 0 if the publisher has not set it. */
   askAfterMs: number;
   /**
@@ -102,6 +113,9 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     floorAt: -Infinity,
     batches: [],
     firstBatch: 0,
+    bytes: 0,
+    overdue: 0,
+    isPaced: true,
     askAfterMs: 0,
     treeReach: 0,
     graftReach: 0,
@@ -135,6 +149,18 @@ export function batchAt({ batches, firstBatch }: TopicStream, position: number):
 /** Returns a view of a batch's payloads, which is valid until the batch is evicted. */
 export function payloadsOf({ page, offset, length }: KeptBatch): Uint8Array | undefined {
   return page?.bytes.subarray(offset, offset + length);
+}
+
+export function sizeOf({ length, trace = "" }: KeptBatch): number {
+  return BATCH_OVERHEAD_BYTES + length + trace.length;
+}
+
+export function recentUntil({ publishedAt }: KeptBatch): Instant {
+  return later(publishedAt, RECENT_MS);
+}
+
+export function isRecent(batch: KeptBatch, now: Instant): boolean {
+  return now < recentUntil(batch);
 }
 
 /** The publisher's number of the message at `head`. */

@@ -8,22 +8,12 @@ import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { groupTree, MAX_DIRECT } from "../../../core/multicast/index.ts";
 import type { MulticastTree } from "../../../core/multicast/index.ts";
-import {
-  LONGEST_BATCH_BYTES,
-  MAX_BATCH_MESSAGES,
-} from "../../../gossip/broadcast/packed-payloads.ts";
+import { HeldBatches } from "./held-batches.ts";
+import type { LogLimits } from "./held-batches.ts";
 import { BatchPool } from "./run-pool.ts";
-import { newStream } from "./stream.ts";
+import { isRecent, newStream, recentUntil, sizeOf } from "./stream.ts";
 import type { KeptBatch, Batch, TopicStream } from "./stream.ts";
 import type { GapEnd, PubSubContext, StreamName } from "./wire.ts";
-
-/** An estimate of the memory that a batch takes in addition to its payloads. */
-const BATCH_OVERHEAD_BYTES = 256;
-
-export interface LogLimits {
-  readonly maxCount: number;
-  readonly maxBytes: number;
-}
 
 export interface TopicRow {
   readonly name: string;
@@ -66,10 +56,12 @@ export class TopicStreams {
   private readonly log = new Fifo<KeptBatch>();
   private count = 0;
   private bytes = 0;
-  /** This node's own batches that have left the log but are still held, oldest first. */
-  private readonly held = new Fifo<KeptBatch>();
-  private heldCount = 0;
-  private heldBytes = 0;
+  private readonly held = new HeldBatches();
+  /**
+   * The held batches that are no longer recent. They have their own queue, so that a subscriber on
+   * a slow line does not block the topics that it does not read.
+   */
+  private readonly overdue = new HeldBatches();
   /** The streams that have recently lost their last batch, or never had a batch, oldest first. */
   readonly idle: Set<TopicStream> = new Set();
 
@@ -86,9 +78,21 @@ export class TopicStreams {
     return this.streams.values();
   }
 
-  /** Whether the held batches would fill a second log. */
+  /** The time at which `trim` may end `holdsTooMuch`. */
+  get deadline(): Instant {
+    return this.holdsTooMuch ? recentUntil(this.held.first as KeptBatch) : NEVER;
+  }
+
+  /** Whether the recent held batches would fill a second log. */
   get holdsTooMuch(): boolean {
-    return this.heldCount >= this.#limits.maxCount || this.heldBytes >= this.#limits.maxBytes;
+    return this.#fillsLog(this.held.count, this.held.bytes);
+  }
+
+  /** Whether all held batches would fill a second log, and this stream has overdue batches. */
+  holdsTooMuchOf(stream: TopicStream): boolean {
+    const { held, overdue } = this;
+    if (stream.overdue === 0) return false;
+    return this.#fillsLog(held.count + overdue.count, held.bytes + overdue.bytes);
   }
 
   /**
@@ -164,6 +168,7 @@ export class TopicStreams {
     const kept = this.pool.keep(stream, batch);
     stream.batches.push(kept);
     stream.head += batch.count;
+    stream.bytes += sizeOf(kept);
     this.log.push(kept);
     this.count += batch.count;
     this.bytes += sizeOf(kept);
@@ -195,19 +200,23 @@ export class TopicStreams {
       this.log.shift();
       if (batch.position <= batch.stream.floor) this.pool.recycle(batch);
     }
-    for (let batch = this.held.first; batch !== undefined; batch = this.held.first) {
-      const { stream, count } = batch;
-      const bytes = sizeOf(batch);
-      // The limit is three times the size of the log, because the rest of the log and the batches
-      // in progress can still be added after publishers have started to wait.
-      const fits =
-        this.heldCount - count <= 3 * Math.max(maxCount, MAX_BATCH_MESSAGES) &&
-        this.heldBytes - bytes <= 3 * Math.max(maxBytes, LONGEST_BATCH_BYTES);
-      if (fits && holder.mustHold(batch, context)) break;
-      this.held.shift();
-      this.heldCount -= count;
-      this.heldBytes -= bytes;
-      this.pool.recycle(this.#dropFirst(stream));
+    const { held, overdue } = this;
+    for (let batch = overdue.first; batch !== undefined; batch = overdue.first) {
+      if (overdue.fits(this.#limits) && holder.mustHold(batch, context)) break;
+      overdue.shift();
+      batch.stream.overdue--;
+      this.pool.recycle(this.#dropFirst(batch.stream));
+    }
+    for (let batch = held.first; batch !== undefined; batch = held.first) {
+      const { stream } = batch;
+      const isNeeded =
+        stream.overdue > 0 || (held.fits(this.#limits) && holder.mustHold(batch, context));
+      if (isNeeded && isRecent(batch, context.now) && held.fits(this.#limits)) break;
+      held.shift();
+      if (isNeeded) {
+        overdue.push(batch);
+        stream.overdue++;
+      } else this.pool.recycle(this.#dropFirst(stream));
     }
   }
 
@@ -220,6 +229,10 @@ export class TopicStreams {
     this.tidy(topic);
   }
 
+  #fillsLog(count: number, bytes: number): boolean {
+    return count > 0 && (count >= this.#limits.maxCount || bytes >= this.#limits.maxBytes);
+  }
+
   #evict(batch: KeptBatch, holder: BatchHolder, context: PubSubContext): void {
     const { stream, position, count } = batch;
     const bytes = sizeOf(batch);
@@ -227,16 +240,15 @@ export class TopicStreams {
     this.bytes -= bytes;
     // A stream cannot have holes, so a batch that follows a held batch is held too.
     const isHeld = stream.isOwn && (position > stream.floor + 1 || holder.mustHold(batch, context));
-    if (!isHeld) return void this.#dropFirst(stream);
-    this.held.push(batch);
-    this.heldCount += count;
-    this.heldBytes += bytes;
+    if (isHeld) this.held.push(batch);
+    else this.#dropFirst(stream);
   }
 
   #dropFirst(stream: TopicStream): KeptBatch {
     const batch = stream.batches[stream.firstBatch] as KeptBatch;
     stream.batches[stream.firstBatch++] = undefined;
     stream.floor += batch.count;
+    stream.bytes -= sizeOf(batch);
     stream.floorNumber = batch.number + batch.count - 1;
     stream.floorAt = batch.publishedAt;
     this.pool.release(batch);
@@ -257,8 +269,4 @@ export function isFlatGroup(subscribers: readonly PeerId[], directory: Directory
     subscribers.length < MAX_DIRECT &&
     subscribers.every((peer) => directory.zoneOf(peer) === directory.zone)
   );
-}
-
-function sizeOf({ length, trace = "" }: KeptBatch): number {
-  return BATCH_OVERHEAD_BYTES + length + trace.length;
 }

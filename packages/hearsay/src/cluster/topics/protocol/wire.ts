@@ -9,6 +9,7 @@
  *     ◀── prune     stop sending, because the tree delivers the stream again
  *     wave ──▶      the publisher asks for confirmation up to this position
  *     ◀── echo      all subscribers in the subtree have reached that position
+ *     ◀── readersBehind   the subscriber's readers are far behind, or have caught up
  *
  * @module
  */
@@ -18,6 +19,7 @@ import {
   bytes,
   channelMessage,
   int,
+  optional,
   record,
   text,
   uint16,
@@ -71,6 +73,8 @@ export interface BatchMessage extends Edge, Traced {
   readonly hops: number;
   readonly askAfterMs: number;
   readonly payloads: Uint8Array | undefined;
+  /** Whether the publisher has the pace `fastest`. Version 0.8 skips the field. */
+  readonly isUnpaced?: boolean | undefined;
 }
 
 /** The latest position of a stream, with the number and the age of its message. */
@@ -133,10 +137,23 @@ interface StreamAckMessage {
   readonly id: number;
 }
 
+/** Tells a publisher whether any, and whether all, of a subscriber's readers are far behind. */
+export interface ReadersMessage {
+  readonly type: "readersBehind";
+  readonly topic: string;
+  readonly isAny: boolean;
+  readonly isAll: boolean;
+}
+
 /** The messages that a subscriber receives about a stream. */
 export type SubscriberMessage = BatchMessage | HaveMessage | GoneMessage | StreamMulticastMessage;
 
-export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamAckMessage;
+export type PubSubMessage =
+  | SubscriberMessage
+  | GraftMessage
+  | PruneMessage
+  | StreamAckMessage
+  | ReadersMessage;
 
 const CHANNEL = registeredChannel("plumtree");
 /** This value equals `MAX_TOPIC_BYTES` of the broadcast protocols. */
@@ -166,9 +183,10 @@ export const BATCH_MESSAGE: MessageType<BatchMessage> = channelMessage<BatchMess
     ...edge,
     payloads: bytes(LONGEST_BATCH_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
     trace: traceField(),
+    isUnpaced: optional(bool()),
   },
   undefined,
-  1,
+  2,
 );
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
@@ -198,6 +216,11 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     reach: count,
   }),
   channelMessage<StreamAckMessage>(CHANNEL, 70, "streamAck", { id: count }),
+  channelMessage<ReadersMessage>(CHANNEL, 71, "readersBehind", {
+    topic: text(TOPIC_BYTES),
+    isAny: bool(),
+    isAll: bool(),
+  }),
 ];
 
 /** The context that the components of `PubSub` get with each input. */

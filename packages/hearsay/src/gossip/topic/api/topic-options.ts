@@ -46,6 +46,13 @@ export interface TopicOptions<T> {
    * @default the node's option `topics.plumtree.graftAfterMs`, which is 250
    */
   readonly askAfterMs?: number;
+  /**
+   * The subscriber whose speed this node's `publish()` follows. With `slowest`, no responsive reader
+   * misses a message. With `fastest`, a slow subscriber delays nobody, and is told what it missed.
+   * `fastest` needs the delivery `tree`.
+   * @default "slowest"
+   */
+  readonly pace?: Pace;
 }
 
 export interface ResolvedTopicOptions<T> {
@@ -53,6 +60,7 @@ export interface ResolvedTopicOptions<T> {
   readonly encoding: TopicEncoding<T>;
   readonly history: boolean;
   readonly askAfterMs: number | undefined;
+  readonly pace: Pace;
 }
 
 function isEncoding(value: unknown): boolean {
@@ -68,13 +76,19 @@ export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = callOpt
     encoding: option.rule("an object with functions encode and decode", isEncoding, jsonEncoding()),
     history: option.boolean(true),
     askAfterMs: option.integer(1, 600_000, undefined),
+    pace: option.oneOf(["slowest", "fastest"], "slowest"),
   },
   { group: "topic" },
 );
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveTopicOptions<T>(options: TopicOptions<T>): ResolvedTopicOptions<T> {
-  return TOPIC_OPTIONS.resolve({ ...checkOptions(options) }) as ResolvedTopicOptions<T>;
+  const resolved = TOPIC_OPTIONS.resolve({ ...checkOptions(options) }) as ResolvedTopicOptions<T>;
+  const { pace, delivery } = resolved;
+  if (pace === "fastest" && delivery !== "tree") {
+    throw optionError("pace", `"slowest" if the delivery is "${delivery}"`, pace);
+  }
+  return resolved;
 }
 
 /**
@@ -115,3 +129,6 @@ export function checkTopicName(name: unknown): void {
  * docs/topics.md.
  */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";
+
+/** The subscriber whose speed a publisher follows; see docs/topics.md. */
+export type Pace = "slowest" | "fastest";

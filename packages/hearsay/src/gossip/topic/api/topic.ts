@@ -17,6 +17,7 @@ import {
   LazySet,
   NEVER,
   option,
+  optionError,
   optionTable,
   refuseOptions,
 } from "../../../core/kernel/index.ts";
@@ -33,6 +34,9 @@ import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { decodeWith } from "../../../runtime/encoding/topic-encoding.ts";
 import { EarlyMessages, MAX_EARLY_BYTES, MAX_EARLY_MS } from "./early-messages.ts";
+import { HandlerCalls } from "./handler-calls.ts";
+import { Readers } from "./readers.ts";
+import type { ReadersBehind } from "./readers.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { activeTrace, withinTrace } from "../../../runtime/options/tracing.ts";
@@ -50,6 +54,7 @@ interface ReceivedBatch extends Traced {
   readonly payloads: Uint8Array;
   readonly hops: number;
   readonly ageMs: number;
+  readonly isPaced: boolean;
 }
 
 /** A message that was published on a topic by any node, including this node. */
@@ -80,7 +85,8 @@ export interface MissedMessages extends MissedEvents {
 /** Options of `topic.subscribe`. */
 export interface SubscribeOptions {
   /**
-   * Called when messages were lost and no node can retransmit them.
+   * Called when messages were lost and no node can retransmit them, or when the handler was too far
+   * behind to be called.
    * @default the node emits `trouble` with `ERR_MISSED`
    */
   readonly onMissed?: ((missed: MissedMessages) => void) | undefined;
@@ -120,6 +126,11 @@ export interface TopicOwner {
   /** Schedules a call of `decide` for the end of the current tick. */
   reconsider(topic: string): void;
   /**
+   * Asks the publishers to wait for this node's readers, or to continue. A gossip node cannot.
+   * @internal
+   */
+  onReaders?(topic: string, behind: ReadersBehind): void;
+  /**
    * Frees the topic's name. Resolves when the receivers have the messages that this node published
    * on it.
    */
@@ -139,7 +150,7 @@ export interface TopicView {
   readonly delivered: number;
   /** The number of handlers and iterators. */
   readonly subscribers: number;
-  /** The number of messages that no node could retransmit, or that slow iterators have missed. */
+  /** The number of messages that no node could retransmit, or that slow readers have missed. */
   readonly missed: number;
 }
 
@@ -154,6 +165,9 @@ const HISTORY = /* @__PURE__ */ new WeakSet<object>();
 
 const FELL_BEHIND =
   "the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses";
+
+const TOO_SLOW =
+  'too many calls of its handler were in progress, and the publisher did not wait, because the handler finished none for 5 s or the pace is "fastest"';
 
 /**
  * The schema of a topic, and the outgoing and incoming messages that are waiting for validation.
@@ -199,6 +213,8 @@ export class Topic<T = unknown, Input = any> {
   #lost = 0;
   /** The buffer for early messages. It exists until the first subscriber has received them. */
   #early: EarlyMessages | undefined;
+  /** The backlogs of the readers. A gossip node does not count them. */
+  #readers: Readers | undefined;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
     this.name = name;
@@ -217,8 +233,8 @@ export class Topic<T = unknown, Input = any> {
 
   /**
    * Publishes a value to all subscribers. The promise resolves when the message is queued, so
-   * awaiting it slows the publisher to the pace of the subscribers (back-pressure). Subscribers on
-   * this node receive the message immediately. If the topic has a schema, pass the schema's input
+   * awaiting it slows the publisher (back-pressure): see the option `pace`. Subscribers on this
+   * node receive the message immediately. If the topic has a schema, pass the schema's input
    * type. With JSON, a `Date` arrives as a string unless the schema revives it.
    * @param options a `signal` cancels the wait; the value may still be published, unless the signal
    *   had aborted before the call
@@ -275,7 +291,8 @@ export class Topic<T = unknown, Input = any> {
   /**
    * Calls `handler` for every future message, until you call the returned function. The topic's
    * first subscriber also gets the history, if it subscribes within 30 seconds of opening the
-   * topic.
+   * topic. The calls of an async handler are concurrent. With `createNode`, publishers wait while
+   * too many calls are in progress.
    * @throws HearsayError `ERR_OPTION`
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
@@ -285,7 +302,7 @@ export class Topic<T = unknown, Input = any> {
       typeof options === "object" ? options : undefined,
     );
     const withoutOnMissed = onMissed === undefined ? 1 : 0;
-    const off = this.#emitter.on("message", handler);
+    const off = this.#listen(handler, onMissed);
     const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
     let subscribed = true;
     this.#withoutOnMissed += withoutOnMissed;
@@ -300,11 +317,37 @@ export class Topic<T = unknown, Input = any> {
     };
   }
 
+  #listen(
+    handler: (message: TopicMessage<T>) => void,
+    onMissed: SubscribeOptions["onMissed"],
+  ): Unsubscribe {
+    if (typeof handler !== "function") throw optionError("handler", "a function", handler);
+    const readers = this.#openReaders();
+    if (readers === undefined) return this.#emitter.on("message", handler);
+    const calls = new HandlerCalls(handler, readers, {
+      after: this.#owner.after,
+      bytes: () => this.#emitter.eventBytes,
+      missed: (origin, count) => this.#reportSkipped(origin, count, onMissed),
+    });
+    this.#emitter.onWrapped("message", handler, calls.call);
+    return () => {
+      this.#emitter.off("message", handler);
+      calls.end();
+    };
+  }
+
+  #openReaders(): Readers | undefined {
+    const owner = this.#owner;
+    if (owner.onReaders === undefined || this.#ended !== undefined) return undefined;
+    return (this.#readers ??= new Readers(owner, (behind) => owner.onReaders?.(this.name, behind)));
+  }
+
   /**
-   * Returns an async iterator over all future messages. If the reader is too slow and the buffer
-   * overflows, the oldest messages are dropped, and a `missed` item reports their number. A
-   * `missed` item also reports messages that no node can retransmit. The history, and a burst that
-   * reaches a waiting reader, count only toward `maxBytes`.
+   * Returns an async iterator over all future messages. With `createNode`, publishers wait for a
+   * slow reader, unless you pass a limit. If the buffer overflows, the oldest messages are dropped,
+   * and a `missed` item reports their number. A `missed` item also reports messages that no node
+   * can retransmit. The history, and a burst that reaches a waiting reader, count only toward
+   * `maxBytes`.
    */
   messages(
     buffer: Partial<EventBuffer> = {},
@@ -312,7 +355,23 @@ export class Topic<T = unknown, Input = any> {
     const isHistory = (message: object): boolean => HISTORY.has(message);
     const limits = { ...bufferOf(this.#owner.buffer, buffer), isHistory };
     this.#count(1);
-    return this.#emitter.events(limits, () => this.#count(-1));
+    const readers = this.#openReaders();
+    if (readers === undefined) return this.#emitter.events(limits, () => this.#count(-1));
+    const reader = readers.add();
+    const onEnd = (): void => {
+      this.#count(-1);
+      readers.remove(reader);
+    };
+    // A reader with its own limit has chosen to miss messages, so it always counts as keeping up.
+    if ((buffer?.maxEvents ?? buffer?.maxBytes) !== undefined) {
+      return this.#emitter.events(limits, onEnd);
+    }
+    const backlog = {
+      onQueued: (bytes: number) => readers.onQueued(reader, bytes),
+      onRead: (bytes: number) => readers.onFinished(reader, bytes),
+      maxBytes: () => readers.limitOf(reader),
+    };
+    return this.#emitter.events({ ...limits, backlog }, onEnd);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
@@ -351,13 +410,15 @@ export class Topic<T = unknown, Input = any> {
   /** @internal */
   deliver(message: Delivered, origin: string = message.origin): void {
     const { number, hops, payload, ageMs = 0, trace } = message;
+    if (this.#readers) this.#readers.isPaced = hops > 0 || this.options.pace === "slowest";
     if (!this.#isBefore(this.#since, ageMs))
       this.#emit(payload, origin, number, hops, ageMs, trace);
   }
 
   /** @internal */
-  deliverRun({ origin, number, hops, payloads, ageMs, trace }: ReceivedBatch): void {
+  deliverRun({ origin, number, hops, payloads, ageMs, isPaced, trace }: ReceivedBatch): void {
     if (this.#isBefore(this.#since, ageMs)) return;
+    if (this.#readers) this.#readers.isPaced = isPaced;
     const { buffer, byteOffset } = payloads;
     unpackPayloads(payloads, (start, end, index) => {
       if (this.#ended !== undefined) return;
@@ -396,7 +457,21 @@ export class Topic<T = unknown, Input = any> {
     const { name: topic } = this;
     const missed = { type: "missed", count: count ?? 1, topic, origin } as const;
     this.#emitter.emit(count === undefined ? { ...missed, uncertain: true } : missed);
-    if (this.#withoutOnMissed === 0) return;
+    if (this.#withoutOnMissed > 0) this.#reportTrouble(origin, count, cause);
+  }
+
+  /** Reports the messages that one handler has missed. */
+  #reportSkipped(origin: string, count: number, onMissed: SubscribeOptions["onMissed"]): void {
+    if (this.#ended !== undefined) return;
+    this.#lost += count;
+    if (onMissed === undefined) return this.#reportTrouble(origin, count, TOO_SLOW);
+    const { calls, host } = this.#owner;
+    const missed = { type: "missed", count, topic: this.name, origin } as const;
+    calls.notify(onMissed, missed, (error) => host.threw("a subscriber of a topic", error));
+  }
+
+  #reportTrouble(origin: string, count: number | undefined, cause: string): void {
+    const { name: topic } = this;
     const what =
       count === undefined
         ? `messages on topic ${JSON.stringify(topic)} may be lost for this node: a part of the cluster was cut off while more than repair.maxOrigins publishers came and went`
@@ -427,6 +502,7 @@ export class Topic<T = unknown, Input = any> {
     this.#ended ??= reason;
     this.#discardEarly();
     this.#emitter.close();
+    this.#readers?.close();
   }
 
   #isBefore(time: number, ageMs: number): boolean {

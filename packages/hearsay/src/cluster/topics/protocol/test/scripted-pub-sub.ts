@@ -96,7 +96,7 @@ export class ScriptedPubSub {
   }
 
   get mustWait(): boolean {
-    return this.machine.mustWait("t");
+    return this.machine.mustWait("t", "slowest");
   }
 
   /** The id of the stream of the latest batch that was sent. */
@@ -220,6 +220,12 @@ export class ScriptedPubSub {
     return this.handle({ type: "signal", signal: { type: "degradedChanged", peer: 0 as PeerId } });
   }
 
+  /** The session to a peer makes no progress from now on. */
+  silence(peer: number): this {
+    this.unacknowledged.set(peer, this.now);
+    return this;
+  }
+
   /** A peer opens or closes the topic. */
   change(peer: number, isOpen: boolean, more: object = {}): this {
     this.subscribers = [
@@ -270,6 +276,8 @@ function describeMessage(message: PubSubMessage): string {
       return "prune";
     case "streamMulticast":
       return `wave ${message.head}${reach}`;
+    case "readersBehind":
+      return `${message.isAll ? "all" : message.isAny ? "some" : "none"} behind`;
     default:
       return `echo ${message.id}`;
   }
