@@ -138,7 +138,7 @@ async function measure({ prepare, run }, setup) {
     const counts = await askAll(sides, { type: "sent" });
     return { isComplete, ms, sent: counts[0].sent - before.sent, deaths: sum(counts, "deaths") };
   } finally {
-    for (const side of sides) side.end();
+    for (const side of sides) side.end("SIGKILL");
   }
 }
 
