@@ -11,7 +11,7 @@ const CLUSTER: ClusterRun = {
   packets: [],
   starts: [],
   views: [view(-5, "joins"), view(1000, "suspects b"), view(1005, "suspects b"), view(2000, "")],
-  marks: [{ at: 500, text: "kill b", down: ["b"], paused: [] }],
+  marks: [{ at: 500, text: "kill b", down: ["b"], paused: [], limited: [] }],
   conditions: [],
   spans: [],
   endsAt: 3000,

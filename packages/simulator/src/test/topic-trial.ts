@@ -125,7 +125,7 @@ async function fillLine(
   const rng = new Sfc32(seed, LINE_STREAM + 1);
   const line = drawLine(rng);
   const { count, bytes } = bulkFor(line);
-  const [slow, other] = cluster.nodes as readonly [HearsayNode, HearsayNode];
+  const [slow, other] = cluster.nodes as [HearsayNode, HearsayNode];
   const [publisher, reader] = rng.below(2) === 0 ? [slow, other] : [other, slow];
   let settled = 0;
   // A short log may lose messages, which ends the transfer if the loss is reported.
