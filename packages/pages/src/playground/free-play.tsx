@@ -19,8 +19,8 @@ export interface FreePlayProps {
   readonly at: number;
   readonly chosen: string;
   onChoose(node: string): void;
-  /** Runs a scenario, and plays it from this time. */
-  onRun(scenario: string, at: number): void;
+  /** Runs a scenario, unless its `result` is known, and plays it from this time. */
+  onRun(scenario: string, at: number, result?: Run): void;
   /** Content to show above the text of the scenario. */
   readonly children?: ComponentChildren;
 }
@@ -42,7 +42,7 @@ export function FreePlay(props: FreePlayProps) {
     setRunning(true);
     runText(changed)
       .then(
-        () => onRun(changed, time),
+        (result) => onRun(changed, time, result),
         (error: Error) => setComplaint(error.message.replace(/^line \d+: /u, "")),
       )
       .finally(() => setRunning(false));

@@ -214,12 +214,14 @@ export function Playground() {
               {...{ run, at, chosen }}
               scenario={ownScenario}
               onChoose={setChosen}
-              onRun={(text, from) => {
+              onRun={(text, from, result) => {
                 setTravel(undefined);
                 setAt(from);
                 // This scenario has already run, so it plays at once.
                 if (text === ownScenario && run) play(run);
                 else plays.current = true;
+                // A moment without a run would remove the buttons, and the keyboard's focus with them.
+                if (result !== undefined) setDone({ scenario: text, run: result });
                 setOwnScenario(text);
               }}
             >
