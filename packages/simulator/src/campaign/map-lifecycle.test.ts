@@ -229,7 +229,7 @@ test.each<[string, string, PlantedMapBug]>([
 const LINE = { machine: "a", bitsPerSecond: 256_000, latencyMs: 50 } as const;
 
 test.each(["first copy", "writes", "repair", "hand-over"] as const)(
-  "the %s of a large map crosses a slow line at most twice",
+  "a large map crosses a slow line at most twice: %s",
   async (transfer) => {
     const history = await runLifecycle(planOf("0 a set", { line: { ...LINE, transfer } }));
     expect(checkLifecycle(history), describeLifecycle(history)).toEqual({});
