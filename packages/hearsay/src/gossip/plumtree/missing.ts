@@ -6,7 +6,7 @@
  *         └────────── the payload arrives ────┴──▶ forgotten, as it is when no announcer is left
  *
  * A large payload is not requested while any link is receiving a message, because that message may
- * be the payload.
+ * be the payload. No payload is requested while a backlog that may contain it is arriving.
  * @module
  */
 import { Deadlines, later, NEVER } from "../../core/kernel/index.ts";
@@ -33,6 +33,10 @@ interface Missing {
   readonly announcers: Announcer[];
   /** Whether an announcer has been asked. */
   isAsked: boolean;
+  /** The latest request. */
+  asked?: { readonly peer: PeerId; readonly at: Instant };
+  /** Whether the next request is overdue, and waits for a backlog. */
+  isPostponed?: boolean;
   readonly isLarge: boolean;
 }
 
@@ -41,6 +45,14 @@ export interface Request {
   readonly id: PublicationId;
   readonly tree: string;
   readonly peer: PeerId;
+}
+
+/** What a gossip node knows about its links. */
+export interface Progress {
+  /** Whether a backlog is arriving from the parent in this tree, or from the peer that was asked. */
+  isArriving(tree: string, asked: PeerId | undefined): boolean;
+  /** The time that an announcer gets to answer. */
+  readonly answerMs: number;
 }
 
 /**
@@ -115,6 +127,17 @@ export class MissingPublications {
       if (!isAsked) this.deadlines?.set(key, now);
   }
 
+  /** Makes the requests that wait for a backlog due immediately. */
+  resume(now: Instant): void {
+    for (const [key, { isPostponed }] of this.missing ?? [])
+      if (isPostponed === true) this.deadlines?.set(key, now);
+  }
+
+  /** The state of the request for a payload, if the payload is missing. */
+  find(id: PublicationId): Pick<Missing, "asked" | "isPostponed"> | undefined {
+    return this.missing?.size ? this.missing.get(keyOf(id)) : undefined;
+  }
+
   /**
    * Cancels the timer of a payload that has arrived. Returns its announcers, the earliest first.
    */
@@ -132,12 +155,13 @@ export class MissingPublications {
    * Returns the next due request, if any, and restarts its timer. A payload without further
    * announcers is forgotten.
    */
-  takeDue(now: Instant, links: RouteEffects): Request | undefined {
+  takeDue(now: Instant, links: RouteEffects, progress: Progress): Request | undefined {
     for (;;) {
       const key = this.deadlines?.takeDue(now);
       const missing = key === undefined ? undefined : this.missing?.get(key);
       if (key === undefined || missing === undefined) return undefined;
-      if (missing.isLarge && links.isReceiving?.() === true) {
+      missing.isPostponed = progress.isArriving(missing.tree, missing.asked?.peer);
+      if (missing.isPostponed || (missing.isLarge && links.isReceiving?.() === true)) {
         this.deadlines?.set(key, later(now, this.#config.graftAgainMs));
         continue;
       }
@@ -145,7 +169,8 @@ export class MissingPublications {
       if (next === undefined) this.#delete(key, missing);
       else {
         missing.isAsked = true;
-        this.deadlines?.set(key, later(now, this.#config.graftAgainMs));
+        missing.asked = { peer: next.peer, at: now };
+        this.deadlines?.set(key, later(now, progress.answerMs));
         return { id: missing.id, tree: missing.tree, peer: next.peer };
       }
     }

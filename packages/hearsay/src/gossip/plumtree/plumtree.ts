@@ -32,6 +32,9 @@
  *     payloads.ts   the stored payloads, from which grafts are answered
  *     batching.ts   combines outgoing announcements, and bursts of payloads, into fewer messages
  *     delayed-announcements.ts   holds announcements back until their receiver needs them
+ *     pacing.ts     in a gossip node, queues the payloads for slow links
+ *     backlogs.ts   in a gossip node, the neighbours whose queued payloads are worth waiting for
+ *     pieces.ts     in a gossip node, reassembles large payloads
  *     wire.ts       the messages and their codecs
  *
  * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 3. Unlike line 30 of its
@@ -45,8 +48,10 @@ import {
   later,
   NEVER,
   NO_PEER,
+  RESPONSE_MS,
   restoreState,
   saveState,
+  SilenceTimer,
   wiring,
 } from "../../core/kernel/index.ts";
 import type {
@@ -71,14 +76,20 @@ import type {
 import { Publisher } from "../broadcast/publisher.ts";
 import type { Sequencer } from "../broadcast/publisher.ts";
 import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
+import { Backlogs } from "./backlogs.ts";
 import { Announcements, OutgoingBatch } from "./batching.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import { DelayedAnnouncements } from "./delayed-announcements.ts";
 import { MissingPublications } from "./missing.ts";
-import type { Announcer } from "./missing.ts";
+import type { Announcer, Progress } from "./missing.ts";
+import type { PacedLink } from "./paced-link.ts";
+import { parcelOf } from "./parcel.ts";
+import type { Parcel } from "./parcel.ts";
+import { Pacing } from "./pacing.ts";
 import { Payloads } from "./payloads.ts";
 import type { HeldPublication } from "./payloads.ts";
+import { Pieces } from "./pieces.ts";
 import { ALL_TREES, TreeBorrowing, Trees } from "./trees.ts";
 import type { Tree } from "./trees.ts";
 import {
@@ -88,7 +99,7 @@ import {
   gossipOf,
   singlesOf,
 } from "./wire.ts";
-import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage, Prune } from "./wire.ts";
+import type { Announcement, Batch, Gossip, Graft, Piece, PlumtreeMessage, Prune } from "./wire.ts";
 
 /** Options of `Plumtree`. */
 export interface PlumtreeOptions {
@@ -118,7 +129,7 @@ export interface PlumtreeOptions {
   readonly peers?: Pick<Peers, "understands">;
 }
 
-type Effects = TenantEffects<PlumtreeMessage>;
+type Effects = TenantEffects<PlumtreeMessage> & RouteEffects;
 
 /** The fields of a received payload that shape the tree; for a batch, those of its last payload. */
 type Arrival = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
@@ -162,6 +173,11 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#forward(message, NO_PEER, now, effects);
   });
   readonly #peers: Pick<Peers, "understands"> | undefined;
+  /** These parts exist once a neighbour paces its link, which only gossip nodes do. */
+  #pacing: Pacing | undefined;
+  #backlogs: Backlogs | undefined;
+  #pieces: Pieces | undefined;
+  #answers: SilenceTimer | undefined;
 
   constructor(options: PlumtreeOptions) {
     const {
@@ -224,6 +240,37 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.publisher.delegate(sequencer);
   }
 
+  /** Paces the link of a peer that answers checkpoints. @internal */
+  pace(peer: PeerId): void {
+    this.#answers ??= new SilenceTimer();
+    this.#pacing ??= new Pacing(this.#config.maxKeptBytes, (name) => {
+      const tree = this.trees.get(name);
+      return this.neighbours.members.filter((one) => one !== tree.parent && !tree.isLazy(one));
+    });
+    this.#pacing.add(peer);
+  }
+
+  /** The link to a peer, if it is paced. @internal */
+  pacedLink(peer: PeerId): PacedLink | undefined {
+    return this.#pacing?.linkTo(peer);
+  }
+
+  /** Whether so many payloads are queued that a publisher should wait. @internal */
+  isWaitedFor(now: Instant): boolean {
+    return this.#pacing?.isWaitedFor(now) === true;
+  }
+
+  /** Whether a publication is part of a backlog that will reach the peer. @internal */
+  isOnItsWay(id: PublicationId, peer: PeerId, now: Instant): boolean {
+    return this.#pacing?.isOnItsWay(id, peer, now) === true;
+  }
+
+  /** Whether a long backlog of this origin's publications is arriving. @internal */
+  isCatchingUp(origin: string, now: Instant, links: RouteEffects): boolean {
+    const parent = this.trees.parentOf(origin);
+    return this.#backlogs?.isArriving(parent, now, links, RESPONSE_MS) === true;
+  }
+
   consult(isUndelivered: (id: PublicationId) => boolean): void {
     this.publisher.isUndelivered = isUndelivered;
   }
@@ -232,13 +279,13 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     input: TenantInput<PlumtreeMessage, PublishCommand>,
     now: Instant,
     rng: Rng,
-    effects: Effects,
+    effects: TenantEffects<PlumtreeMessage>,
   ): void {
     switch (input.type) {
       case "message":
         if (this.neighbours.has(input.peer)) {
           this.#onMessage(input.message, input.peer, now, effects);
-        } else this.#onNonNeighbour(input.message, now, effects);
+        } else this.#onNonNeighbour(input.message, input.peer, now, effects);
         break;
       case "timeout":
         this.#onTimeout(now, effects);
@@ -252,6 +299,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
           this.#onNeighbourDown(input.signal.peer, now, effects);
         }
         break;
+      case "linkDown":
+        return this.#forgetLink(input.peer);
       default:
         // The overlay manages the links. Plumtree uses no streams and no piggybacked gossip.
         return;
@@ -268,7 +317,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     publication: FetchedPublication,
     hops: number,
     now: Instant,
-    effects: Effects,
+    effects: TenantEffects<PlumtreeMessage>,
   ): boolean {
     const sighting = this.publisher.see(publication, now);
     if (sighting === "new") {
@@ -296,16 +345,31 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       case "graft":
         return this.#onGraft(message, from, now, effects);
       case "prune":
-        return this.#onPrune(message, from, effects);
+        return this.#onPrune(message, from, now, effects);
+      case "checkpoint":
+        effects.sendLinked(from, { type: "ack", ticket: message.ticket });
+        this.#backlogs ??= new Backlogs(this.#config.graftAgainMs);
+        if (this.#backlogs.onCheckpoint(from, message.pauseMs, now)) this.missing.resume(now);
+        return;
+      case "piece":
+        return this.#onPiece(message, from, now, effects);
+      case "ack":
+        return this.#pacing?.onAck(from, message.ticket, now, effects);
       default:
         assertNever(message);
     }
   }
 
-  /** Handles a message from a sender that is no longer a neighbour. Only payloads are accepted. */
-  #onNonNeighbour(message: PlumtreeMessage, now: Instant, effects: Effects): void {
+  /**
+   * Handles a message from a sender that is no longer a neighbour. It cannot change a tree, but a
+   * repair on its link still needs acks.
+   */
+  #onNonNeighbour(message: PlumtreeMessage, from: PeerId, now: Instant, effects: Effects): void {
     if (message.type === "gossip") this.#onGossip(message, NO_PEER, now, effects);
     else if (message.type === "batch") this.#onBatch(message, NO_PEER, now, effects);
+    else if (message.type === "ack") this.#pacing?.onAck(from, message.ticket, now, effects);
+    else if (message.type === "checkpoint" && from !== NO_PEER)
+      effects.sendLinked(from, { type: "ack", ticket: message.ticket });
     else effects.drop("notANeighbour");
   }
 
@@ -314,6 +378,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#graftOverdue(now, effects);
     this.announcements.flush(now, effects);
     this.delayed?.flush(now, effects);
+    this.#pacing?.onTimeout(now, effects);
   }
 
   #rearm(): void {
@@ -340,15 +405,28 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const sighting = this.publisher.see(message, now);
     if (sighting !== "new") {
       effects.drop(sighting);
-      if (from !== NO_PEER && sighting === "repeated") this.#onDuplicate(message, from, effects);
+      if (from !== NO_PEER && sighting === "repeated")
+        this.#onDuplicate(message, from, now, effects);
       return;
     }
     const hops = Math.min(message.hops, MAX_HOPS - 1);
+    const isLate = this.#noteArrival(message, now);
     const announcers = this.missing.onArrived(message);
     const { tree: treeName, askAfterMs } = message;
     const gossip = this.#deliver(message, treeName, askAfterMs, hops, now, effects);
-    const tree = this.#forward(gossip, from, now, effects);
+    const tree = this.#forward(gossip, from, now, effects, isLate);
     if (from !== NO_PEER) this.#onFirstCopy(tree, message, from, announcers, now, effects);
+  }
+
+  /**
+   * Measures how long the answer to a graft took. Returns whether the payload is late because it
+   * waited in a backlog, although a neighbour has had it for a while.
+   */
+  #noteArrival(id: PublicationId, now: Instant): boolean {
+    if (this.#answers === undefined) return false;
+    const { asked, isPostponed = false } = this.missing.find(id) ?? {};
+    if (asked !== undefined && !isPostponed) this.#answers.onProgress(now - asked.at);
+    return isPostponed;
   }
 
   /** Delivers a publication locally, and stores it for grafts. Returns the message to forward. */
@@ -370,17 +448,31 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   /**
    * Sends a message to the eager neighbours of its tree, and announces it to the lazy neighbours,
    * except to `from`. Returns the tree.
+   * @param isLate whether to send announcements only, so that the children of a node on a slow line
+   * move to faster parents
    */
-  #forward(message: Gossip | Batch, from: PeerId, now: Instant, effects: Effects): Tree {
+  #forward(
+    message: Gossip | Batch,
+    from: PeerId,
+    now: Instant,
+    effects: Effects,
+    isLate = false,
+  ): Tree {
     const tree = this.trees.of(message);
     const neighbours = this.neighbours.members;
     const isOwn = message.hops === 1;
     const floods = isOwn && message.tree !== "" && neighbours.length >= MIN_NEIGHBOURS_TO_FLOOD;
+    const pacing = this.#pacing;
+    const relay = pacing?.relayOf(tree.name, now);
     let singles: readonly Gossip[] | undefined;
-    for (const peer of neighbours) {
+    let parcel: Parcel | undefined;
+    for (const peer of relay === undefined || relay === from ? neighbours : [relay]) {
       if (peer === from) continue;
-      if (tree.isLazy(peer) && !floods) {
+      if (isLate || (tree.isLazy(peer) && !floods && peer !== relay)) {
         this.announcements.add(peer, message, false, now, effects);
+      } else if (pacing?.linkTo(peer) !== undefined) {
+        parcel ??= parcelOf(message, tree.name, now);
+        pacing.send(peer, parcel, now, effects);
       } else if (message.type === "gossip" || this.#readsBatches(peer)) {
         effects.sendLinked(peer, message);
       } else {
@@ -403,6 +495,11 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     effects: Effects,
   ): void {
     if (!this.#shapesTree(message)) return;
+    if (from !== tree.parent && this.#backlogs?.isArriving(tree.parent, now, effects) === true) {
+      // Two backlogs take turns in being first. Each change of the parent would restart both.
+      if (!tree.isLazy(from)) this.#prune(tree, from, effects);
+      return;
+    }
     const wasLazy = tree.makeEager(from);
     if (this.#protectsParent) {
       tree.broughtBy(from, message);
@@ -414,12 +511,21 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   /** Prunes the link of a duplicate, unless the tree needs the link. */
-  #onDuplicate(message: Pick<Gossip, "origin" | "tree">, from: PeerId, effects: Effects): void {
+  #onDuplicate(
+    message: Pick<Gossip, "origin" | "tree">,
+    from: PeerId,
+    now: Instant,
+    effects: Effects,
+  ): void {
     if (!this.#shapesTree(message)) return;
     const tree = this.trees.of(message);
     if (this.#isProtectedParent(tree, from)) return;
     const needsParent = this.#protectsParent && tree.parent === NO_PEER && tree.name !== this.#self;
-    if (!needsParent) return this.#prune(tree, from, effects);
+    if (!needsParent) {
+      const isAdmitted = this.#pacing?.admitsPrune(from, tree.name, now) !== false;
+      if (isAdmitted || !tree.isLazy(from)) this.#prune(tree, from, effects);
+      return;
+    }
     // Without a parent, every link with a copy in flight would be pruned. Keep the first such link.
     tree.parent = from;
     if (tree.isLazy(from)) this.#graft(tree, from, undefined, effects);
@@ -432,12 +538,18 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   /** Makes the link lazy. A PRUNE from the parent is out of date, and is answered with a GRAFT. */
-  #onPrune({ tree: name }: Prune, from: PeerId, effects: Effects): void {
+  #onPrune({ tree: name }: Prune, from: PeerId, now: Instant, effects: Effects): void {
+    this.#pacing?.relayIfLineIsFull(from, now, effects);
     for (const tree of this.trees.named(name)) {
       if (name !== ALL_TREES && this.#isProtectedParent(tree, from)) {
         // The graft changes only the parent's end of the link. This node's end keeps its state.
         effects.sendLinked(from, { type: "graft", wanted: undefined, tree: tree.name });
-      } else tree.makeLazy(from);
+      } else if (tree.name !== this.#self || this.#pacing?.relayOf(tree.name, now) !== from) {
+        // The relay of a publisher is never pruned, because no other node has the backlog.
+        tree.makeLazy(from);
+        for (const { message } of this.#pacing?.withdraw(from, tree.name, now, effects) ?? [])
+          this.announcements.add(from, message, false, now, effects);
+      }
     }
   }
 
@@ -475,9 +587,17 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
    * node grafts the link to its first announcer, and after each further `graftAgainMs`, the link to
    * the next announcer.
    */
-  #graftOverdue(now: Instant, effects: Effects & RouteEffects): void {
+  #graftOverdue(now: Instant, effects: Effects): void {
+    if (now < this.missing.deadline) return;
+    const { graftAgainMs } = this.#config;
+    const isArriving = (peer: PeerId = NO_PEER): boolean =>
+      this.#backlogs?.isArriving(peer, now, effects) === true;
+    const progress: Progress = {
+      isArriving: (tree, asked) => isArriving(this.trees.parentOf(tree)) || isArriving(asked),
+      answerMs: this.#answers?.limitMs(graftAgainMs) ?? graftAgainMs,
+    };
     for (;;) {
-      const request = this.missing.takeDue(now, effects);
+      const request = this.missing.takeDue(now, effects, progress);
       if (request === undefined) return;
       this.#graft(this.trees.get(request.tree), request.peer, request.id, effects);
     }
@@ -503,7 +623,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   #answer(wanted: PublicationId, from: PeerId, now: Instant, effects: Effects): void {
     const answer = this.payloads.answerTo(wanted, now);
     if (answer === undefined) effects.drop("graftOfUnknown");
-    else effects.sendLinked(from, answer);
+    else if (this.#pacing === undefined) effects.sendLinked(from, answer);
+    else if (!this.#pacing.isOnItsWay(wanted, from, now))
+      this.#pacing.send(from, parcelOf(answer, this.trees.of(answer).name, now), now, effects);
   }
 
   // 4. Membership changes (algorithm 3). A new neighbour is in no lazy set, so it starts eager.
@@ -517,6 +639,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.missing.forget(peer);
     this.announcements.forget(peer);
     this.delayed?.forget(peer);
+    this.#forgetLink(peer);
     const orphaned = this.trees.forget(peer);
     if (!this.#config.replaceParent || orphaned.length === 0) return;
     for (const tree of orphaned) {
@@ -561,7 +684,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     for (let i = first; i < end; i++) if (this.publisher.has(origin, epoch, i)) known++;
     if (known === payloads.length) {
       effects.drop("repeated");
-      if (from !== NO_PEER) this.#onDuplicate(batch, from, effects);
+      if (from !== NO_PEER) this.#onDuplicate(batch, from, now, effects);
       return;
     }
     if (known > 0 || this.publisher.see(batch, now) !== "new") {
@@ -569,6 +692,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       return;
     }
     const hops = Math.min(batch.hops, MAX_HOPS - 1);
+    const isLate = this.#noteArrival(batch, now);
     let announcers: readonly Announcer[] = [];
     for (let i = 0; i < payloads.length; i++) {
       const { topic, stamp } = batch;
@@ -580,9 +704,31 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         this.payloads.keep(gossipOf(publication, hops + 1, treeName, askAfterMs, undefined), now);
       }
     }
-    const tree = this.#forward({ ...batch, hops: hops + 1 }, from, now, effects);
+    const tree = this.#forward({ ...batch, hops: hops + 1 }, from, now, effects, isLate);
     const latest = { origin, epoch, number: end - 1, hops: batch.hops, tree: treeName };
     if (from !== NO_PEER) this.#onFirstCopy(tree, latest, from, announcers, now, effects);
+  }
+
+  /** The first piece of a duplicate already prunes its link, which saves the other pieces. */
+  #onPiece(piece: Piece, from: PeerId, now: Instant, effects: Effects): void {
+    const pieces = (this.#pieces ??= new Pieces(this.#maxPayloadBytes));
+    if (piece.offset === 0) {
+      const tree = this.trees.of(piece);
+      const { parent } = tree;
+      const isComing =
+        pieces.hasBegun(parent, piece) && this.#backlogs?.isArriving(parent, now, effects) === true;
+      const isKnown = this.publisher.has(piece.origin, piece.epoch, piece.number);
+      if (isKnown || isComing) this.#onDuplicate(piece, from, now, effects);
+      else this.#onFirstCopy(tree, piece, from, [], now, effects);
+    }
+    const gossip = pieces.add(from, piece);
+    if (gossip !== undefined) this.#onGossip(gossip, from, now, effects);
+  }
+
+  #forgetLink(peer: PeerId): void {
+    this.#pacing?.forget(peer);
+    this.#backlogs?.forget(peer);
+    this.#pieces?.forget(peer);
   }
 
   #readsBatches(peer: PeerId): boolean {

@@ -96,6 +96,11 @@ export class Trees {
     return tree;
   }
 
+  /** The parent in the tree of this owner, or `NO_PEER`. */
+  parentOf(owner: string): PeerId {
+    return this.byName.get(this.#kind === "one" ? ALL_TREES : owner)?.parent ?? NO_PEER;
+  }
+
   /** The trees to which a `graft` or `prune` with this name applies. */
   named(name: string): Iterable<Tree> {
     return name === ALL_TREES && this.#kind === "each" ? this.all : [this.get(name)];

@@ -11,6 +11,14 @@
  *               [tree]
  *     08 62 05  batch      eager push of several payloads
  *               [origin, epoch, number, topic, hops, tree, ask after, [payload, …], stamp?]
+ *     08 62 06  checkpoint requests an ack, and says whether more payloads are queued
+ *               [ticket, pause]
+ *     08 62 07  ack        everything before the checkpoint has arrived
+ *               [ticket]
+ *     08 62 08  piece      a part of a large payload
+ *               [offset, total bytes, the fields of gossip]
+ *
+ * Only gossip nodes send checkpoints and pieces, and only to peers whose summaries ask for them.
  *
  * `tree` is the name of the tree's owner. An empty name means the tree of the publication's origin,
  * or all trees in `graft` and `prune`. The payloads of a `batch` are numbered from `number`.
@@ -240,7 +248,26 @@ export interface Prune extends Message {
   readonly tree: string;
 }
 
-export type PlumtreeMessage = Gossip | Batch | Announce | Graft | Prune;
+interface Checkpoint extends Message {
+  readonly type: "checkpoint";
+  readonly ticket: number;
+  /** How long the receiver should wait for further bytes, or 0 if no payloads are queued. */
+  readonly pauseMs: number;
+}
+
+interface Ack extends Message {
+  readonly type: "ack";
+  readonly ticket: number;
+}
+
+/** `payload` holds the bytes from `offset` on. */
+export interface Piece extends Omit<Gossip, "type"> {
+  readonly type: "piece";
+  readonly offset: number;
+  readonly totalBytes: number;
+}
+
+export type PlumtreeMessage = Gossip | Batch | Announce | Graft | Prune | Checkpoint | Ack | Piece;
 
 const ANNOUNCEMENT = record<Announcement>(
   {
@@ -282,6 +309,16 @@ export const PLUMTREE_MESSAGES: readonly MessageType<PlumtreeMessage>[] = [
   channelMessage<Graft>(PLUMTREE_CHANNEL, 3, "graft", { wanted: optional(ID), tree: TREE }),
   channelMessage<Prune>(PLUMTREE_CHANNEL, 4, "prune", { tree: TREE }),
   BATCH,
+  channelMessage<Checkpoint>(PLUMTREE_CHANNEL, 6, "checkpoint", {
+    ticket: int(0),
+    pauseMs: uint16(),
+  }),
+  channelMessage<Ack>(PLUMTREE_CHANNEL, 7, "ack", { ticket: int(0) }),
+  channelMessage<Piece>(PLUMTREE_CHANNEL, 8, "piece", {
+    offset: uint32(),
+    totalBytes: uint32(),
+    ...GOSSIP_FIELDS,
+  }),
 ];
 
 /** Builds the message that carries a publication. */

@@ -152,18 +152,21 @@ describe("the asking node", () => {
 
   test.for<[string, number, (node: ScriptedNode, question: Sent<"compare">) => unknown]>([
     ["the question", 1000, () => {}],
-    ["an answer", 1500, (node, question) => reply(node, question, [rowOf("p")])],
-    ["a page of messages", 1500, (node) => node.fetched([], 0, false)],
-  ])("turns to another peer after a second of silence since %s", ([, at, act]) => {
-    const [node, question] = comparing();
-    node.runUntil(500);
-    act(node, question);
-    node.runUntil(at - 1);
-    expect(node.receive(summaryOf(), "b").sent("compare")).toEqual([]);
-    node.runUntil(at);
-    node.receiving = ["c"];
-    expect(node.receive(summaryOf(), "b").sent("compare")).toHaveLength(1);
-  });
+    ["an answer", 2000, (node, question) => reply(node, question, [rowOf("p")])],
+    ["a page of messages", 2000, (node) => node.fetched([], 0, false)],
+  ])(
+    "turns to another peer after a second, or three pauses, of silence since %s",
+    ([, at, act]) => {
+      const [node, question] = comparing();
+      node.runUntil(500);
+      act(node, question);
+      node.runUntil(at - 1);
+      expect(node.receive(summaryOf(), "b").sent("compare")).toEqual([]);
+      node.runUntil(at);
+      node.receiving = ["c"];
+      expect(node.receive(summaryOf(), "b").sent("compare")).toHaveLength(1);
+    },
+  );
 
   test("abandons a comparison after ten seconds of silence, and begins with the next waiting peer", () => {
     const [node, question] = comparing();

@@ -13,8 +13,9 @@
  * @see Meyer 2022, Range-Based Set Reconciliation
  * @module
  */
-import { RESPONSE_MS } from "../../core/kernel/index.ts";
+import { RESPONSE_MS, SilenceTimer } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import { isCatchingUp } from "./context.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
 import { POSITIONS_PER_STAMP } from "./publisher-record.ts";
@@ -35,6 +36,7 @@ interface Comparison extends Period {
   readonly wanted: Selection[];
   ticket: number;
   receivedAt: Instant;
+  readonly silence: SilenceTimer;
 }
 
 /** A range with at most this many publishers is listed row by row instead of being split. */
@@ -46,11 +48,10 @@ const BRANCHING = 8;
  */
 const QUESTION_SHARE = 1 / 32;
 /**
- * A comparison that has been silent for this long no longer prevents another comparison from
- * starting.
+ * A silent comparison no longer prevents another comparison from starting, but its answer is still
+ * accepted for at least this long.
  */
-const STALLED_MS = RESPONSE_MS;
-const ABANDONED_MS = 10 * RESPONSE_MS;
+const LEAST_ABANDONED_MS = 10 * RESPONSE_MS;
 
 export class Comparisons {
   readonly #shared: RepairState;
@@ -90,6 +91,7 @@ export class Comparisons {
       wanted: [],
       ticket: 0,
       receivedAt: now,
+      silence: new SilenceTimer(),
     });
     if (links.isUp(peer)) this.onLinkUp(peer, context);
     else links.open(peer, now, effects);
@@ -109,7 +111,8 @@ export class Comparisons {
     if (comparison?.ticket !== ticket) return context.effects.drop("lateReply");
     for (const row of rows) {
       const numbers = this.#losses.learn(row, context);
-      if (numbers.length > 0) comparison.wanted.push({ ...row, numbers });
+      if (numbers.length > 0 && !isCatchingUp(row, this.#shared, context))
+        comparison.wanted.push({ ...row, numbers });
     }
     comparison.ranges?.push(...parts);
     this.#proceed(peer, comparison, context);
@@ -119,7 +122,7 @@ export class Comparisons {
   onFetched(ticket: number, isLast: boolean, peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison === undefined) return;
-    comparison.receivedAt = context.now;
+    noteProgress(comparison, context.now);
     if (isLast && comparison.ticket === ticket) this.#proceed(peer, comparison, context);
   }
 
@@ -137,15 +140,17 @@ export class Comparisons {
 
   /** Ends the comparisons whose request or response was dropped because a link was full. */
   endAbandoned(context: RepairContext): void {
-    for (const [peer, { receivedAt }] of this.running) {
-      const isSilent = context.now - receivedAt >= ABANDONED_MS;
+    for (const [peer, { receivedAt, silence }] of this.running) {
+      const limitMs = silence.limitMs(LEAST_ABANDONED_MS);
+      const isSilent = context.now - receivedAt >= limitMs;
       if (isSilent && context.effects.isReceiving?.(peer) !== true) this.end(peer, context);
     }
   }
 
   #isBusy({ now, effects }: RepairContext): boolean {
-    for (const [peer, { receivedAt }] of this.running) {
-      if (now - receivedAt < STALLED_MS || effects.isReceiving?.(peer) === true) return true;
+    for (const [peer, { receivedAt, silence }] of this.running) {
+      const isSilent = now - receivedAt >= silence.limitMs(RESPONSE_MS);
+      if (!isSilent || effects.isReceiving?.(peer) === true) return true;
     }
     return false;
   }
@@ -156,7 +161,7 @@ export class Comparisons {
     const { horizon, cutoff, ranges = [] } = comparison;
     // Comparisons use even tickets, because the fetches of the hand-over use odd tickets.
     const ticket = (comparison.ticket = this.tickets += 2);
-    comparison.receivedAt = now;
+    noteProgress(comparison, now);
     if (comparison.wanted.length > 0) {
       const wanted = new Page(SELECTION, pageBytes).take(comparison.wanted);
       const isBusy = effects.isReceiving?.() === true;
@@ -171,6 +176,11 @@ export class Comparisons {
     if (page.items.length === 0) return this.end(peer, context);
     effects.sendLinked(peer, { type: "compare", ticket, horizon, cutoff, ranges: page.items });
   }
+}
+
+function noteProgress(comparison: Comparison, now: Instant): void {
+  comparison.silence.onProgress(now - comparison.receivedAt);
+  comparison.receivedAt = now;
 }
 
 /**

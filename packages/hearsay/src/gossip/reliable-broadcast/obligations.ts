@@ -9,6 +9,7 @@
  */
 import { OUTAGE_MS } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import { isCatchingUp } from "./context.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import { NO_MARKS, numbersOf, withMarksOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
@@ -75,7 +76,8 @@ export class Obligations {
     }
     const wanted = rows.flatMap((row) => {
       const numbers = this.#losses.learn(row, context);
-      return numbers.length === 0 ? [] : { origin: row.origin, epoch: row.epoch, numbers };
+      const isWanted = numbers.length > 0 && !isCatchingUp(row, this.#shared, context);
+      return isWanted ? { origin: row.origin, epoch: row.epoch, numbers } : [];
     });
     if (!offer.fetches || wanted.length === 0) return this.#answer(offer, peer, context);
     const ticket = (this.tickets += 2);

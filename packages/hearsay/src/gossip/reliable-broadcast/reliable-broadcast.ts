@@ -56,7 +56,7 @@ import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import { QuietRounds } from "../repair/quiet-rounds.ts";
 import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
-import type { RepairContext, RepairState } from "./context.ts";
+import type { PacedBroadcast, RepairContext, RepairState } from "./context.ts";
 import { markOf } from "./eviction-marks.ts";
 import { HandOverSearch } from "./hand-over.ts";
 import type { HandOverOptions } from "./hand-over.ts";
@@ -78,6 +78,8 @@ export interface ReliableBroadcastOptions extends HandOverOptions {
   readonly peers: Peers;
   /** The name of an overlay of links. Without an overlay, summaries are sent as datagrams. */
   readonly overlay: string | undefined;
+  /** The inner protocol, if it can pace its links. */
+  readonly paced?: PacedBroadcast;
   readonly repair: RepairConfig;
   /** The composition's `maxFrameBytes`. */
   readonly frameBytes: number;
@@ -176,7 +178,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.clock = new ClusterClock(wallMs, now);
     const { log, clock } = this;
     const links = new LinkLeases();
-    const shared = { log, clock, links, peers, pageBytes: Math.min(PAGE_BYTES, frameBytes / 2) };
+    const pageBytes = Math.min(PAGE_BYTES, frameBytes / 2);
+    const shared = { log, clock, links, peers, pageBytes, paced: options.paced };
     this.#options = options;
     this.#inner = inner;
     this.quiet = options.overlay === undefined ? undefined : new QuietRounds(now);
@@ -212,6 +215,11 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return earlier(this.#inner.deadline, own);
   }
 
+  /** Whether the inner protocol has queued so many messages that a publisher should wait. */
+  isWaitedFor(now: Instant): boolean {
+    return this.#shared.paced?.isWaitedFor(now) === true;
+  }
+
   handle(
     input: TenantInput<Message, ReliableCommand>,
     now: Instant,
@@ -243,6 +251,9 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         this.roundAt = later(now, 1 + rng.below(this.#options.repair.intervalMs));
         this.sweepAt = earlier(this.roundAt, later(now, SWEEP_MS));
         return;
+      case "message":
+        if (input.message.type === "ack") this.#uploads.resume(input.peer, context);
+        return;
       case "timeout":
         return this.#onTimeout(context);
       case "signal":
@@ -257,7 +268,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         return this.#comparisons.onLinkUp(input.peer, context);
       case "linkFree":
         links.renew(input.peer, now);
-        return this.#uploads.onLinkFree(input.peer, context);
+        return this.#uploads.resume(input.peer, context);
       case "linkDown":
         links.onDown(input.peer);
         this.#handOver.onLinkDown(input.peer, input.reason, context);
@@ -310,6 +321,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (!isRoutine) this.quiet?.restart(context.now);
     switch (message.type) {
       case "summary":
+        if (message.isPaced === true && carrier === "link") this.#shared.paced?.pace(peer);
         this.#meet(message.time, context);
         if ((message.time - message.startStamp) * TICK_MS >= this.#options.repair.intervalMs) {
           this.roundsWithoutSummary = 0;

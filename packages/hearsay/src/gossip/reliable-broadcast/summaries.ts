@@ -84,6 +84,7 @@ export class SummaryExchange {
       ...(stored ?? own),
       time: own.time,
       lostUntil: own.lostUntil,
+      isPaced: own.isPaced,
       isFinal: false,
     };
     // On a link, the summary arrives before the offer whose receipt lets this node exit.
@@ -199,6 +200,7 @@ export class SummaryExchange {
       startStamp: this.#startStamp(),
       lostUntil: this.#losses.lostUntil,
       isFinal: false,
+      isPaced: this.#shared.paced === undefined ? undefined : true,
       ...log.summary(horizon, cutoff),
     };
   }

@@ -15,10 +15,10 @@ interface Upload extends Omit<Fetch, "wanted"> {
 }
 
 /**
- * The number of pages written to a link before waiting for it to drain. This back-pressure leaves
- * capacity on the link for new messages.
+ * The number of pages written to a link before waiting for it to drain, if the peer sends no acks:
+ * it has version 0.8, or spreads rumors.
  */
-const WINDOW_PAGES = 4;
+const UNPACED_PAGES = 4;
 
 export class Uploads {
   readonly #shared: RepairState;
@@ -39,21 +39,32 @@ export class Uploads {
     const earlier = this.queues.get(peer);
     const others = earlier?.filter(({ isUrgent }) => isUrgent !== fetch.isUrgent) ?? [];
     this.queues.set(peer, fetch.isUrgent ? [upload, ...others] : [...others, upload]);
-    if (earlier === undefined) this.onLinkFree(peer, context);
+    if (earlier === undefined) this.resume(peer, context);
   }
 
-  onLinkFree(peer: PeerId, context: RepairContext): void {
+  /**
+   * Continues when the link has drained, or after an ack. At least one page is sent, so that a
+   * backlog of broadcasts cannot starve the upload.
+   */
+  resume(peer: PeerId, context: RepairContext): void {
     const queue = this.queues.get(peer);
     if (queue === undefined) return;
-    const { effects } = context;
+    const { now, effects } = context;
+    const { paced, pageBytes } = this.#shared;
+    const link = paced?.pacedLink(peer);
     for (let bytes = 0; queue.length > 0;) {
-      if (bytes >= WINDOW_PAGES * this.#shared.pageBytes) return effects.awaitLink(peer);
+      const next = link?.nextPage(now);
+      if (next?.fits === false && bytes > 0) return;
+      if (next === undefined && bytes >= UNPACED_PAGES * pageBytes) return effects.awaitLink(peer);
       const upload = queue[0] as Upload;
-      const messages = this.#nextPage(upload, context);
+      const maxBytes = Math.min(pageBytes, next?.bytes ?? Infinity);
+      const messages = this.#nextPage(upload, peer, maxBytes, context);
       const isLast = upload.wanted.length === 0;
       if (isLast) queue.shift();
       effects.sendLinked(peer, { type: "fetched", ticket: upload.ticket, isLast, messages });
-      bytes += Math.max(this.#shared.pageBytes, messages[0]?.payload?.length ?? 0);
+      const sentBytes = messages.reduce((sum, one) => sum + FETCHED_MESSAGE.sizeOf(one), 0);
+      if (!isLast || sentBytes >= maxBytes) link?.onPageSent(sentBytes, now, effects);
+      bytes += Math.max(pageBytes, messages[0]?.payload?.length ?? 0);
     }
     this.queues.delete(peer);
   }
@@ -66,14 +77,20 @@ export class Uploads {
    * Messages are looked up just before they are sent, so that a slow peer does not keep evicted
    * payloads in memory.
    */
-  #nextPage({ wanted, isBusy }: Upload, { now }: RepairContext): FetchedMessage[] {
-    const { log, pageBytes } = this.#shared;
+  #nextPage(
+    { wanted, isBusy }: Upload,
+    peer: PeerId,
+    pageBytes: number,
+    { now }: RepairContext,
+  ): FetchedMessage[] {
+    const { log, paced } = this.#shared;
     const page = new Page(FETCHED_MESSAGE, pageBytes);
     for (let selection; (selection = wanted.pop()) !== undefined;) {
       const { origin, epoch, numbers } = selection;
       for (const entry of log.find(origin, epoch)?.entries(numbers) ?? []) {
         const { number, topic, payload, hops, since, stamp } = entry;
         if (isBusy && isLargePayload(payload)) continue;
+        if (paced?.isOnItsWay(entry, peer, now) === true) continue;
         const ageMs = ageSince(since, now);
         if (page.add({ origin, epoch, number, topic, payload, hops, ageMs, stamp })) continue;
         wanted.push({ origin, epoch, numbers: clipped(numbers, number, Infinity) });

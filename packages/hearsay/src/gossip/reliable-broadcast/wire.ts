@@ -2,7 +2,8 @@
  * The wire format of repair and hand-over. These messages share the channel of the protocol that
  * spreads the broadcasts.
  *
- *     summary       08 id e4 [time, cutoff, horizon, recent, old, start, lost until, final]
+ *     summary       08 id e4 [time, cutoff, horizon, recent, old, start, lost until, final,
+ *                             paced?]
  *     compare       08 id e5 [ticket, horizon, cutoff, [[from, to, count, hash], …]]
  *     differences   08 id e6 [ticket, [[from, to, count, hash], …], [row, …]]
  *     fetch         08 id e7 [ticket, urgent, busy, [[origin, epoch, ranges], …]]
@@ -79,6 +80,8 @@ export interface SummaryMessage extends LogSummary {
   readonly lostUntil: number;
   /** Whether the sender has compared the receiver's summary with its own, and needs no answer. */
   readonly isFinal: boolean;
+  /** Whether the sender answers Plumtree's checkpoints. Version 0.8 would close the link instead. */
+  readonly isPaced?: boolean | undefined;
 }
 
 /** The tally of the publishers whose position is at least `from` and less than `to`. */
@@ -210,16 +213,24 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
   const ticket = int(0);
   const [tallies, rows] = [list(RANGE_TALLY, MAX_REPAIR_ITEMS), list(ROW, MAX_REPAIR_ITEMS)];
   return [
-    channelMessage<SummaryMessage>(channel, 0xe4, "summary", {
-      time: stamp(),
-      cutoff: stamp(),
-      horizon: stamp(),
-      recent: TALLY,
-      old: optional(TALLY),
-      startStamp: int(),
-      lostUntil: stamp(),
-      isFinal: bool(),
-    }),
+    channelMessage<SummaryMessage>(
+      channel,
+      0xe4,
+      "summary",
+      {
+        time: stamp(),
+        cutoff: stamp(),
+        horizon: stamp(),
+        recent: TALLY,
+        old: optional(TALLY),
+        startStamp: int(),
+        lostUntil: stamp(),
+        isFinal: bool(),
+        isPaced: optional(bool()),
+      },
+      undefined,
+      1,
+    ),
     channelMessage<Compare>(channel, 0xe5, "compare", {
       ticket,
       horizon: stamp(),

@@ -335,6 +335,7 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     view,
     known,
     overlay: overlay.name,
+    paced: plumtree,
   });
   return {
     overlay,

@@ -183,8 +183,10 @@ export class GossipPublications {
 
   /** Whether a message can be published immediately. If not, schedules `release` to check again. */
   #hasCapacity(command: PublishCommand): boolean {
-    const { machine, ports } = this.#node;
-    if (this.#isInWindow(command) && !machine.isWaitedFor(ports.clock.now())) return true;
+    const { machine, ports, reliable } = this.#node;
+    const now = ports.clock.now();
+    if (this.#isInWindow(command) && !machine.isWaitedFor(now) && !reliable.isWaitedFor(now))
+      return true;
     if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);
     return false;
   }

@@ -1,0 +1,47 @@
+/**
+ * The neighbours that have payloads queued for this node, according to their latest checkpoints.
+ *
+ * On a slow line, announcements and summaries overtake such a backlog by far. A request for the
+ * missing payloads would only make them cross the line again, so requests wait while the neighbour's
+ * bytes keep arriving. Without a backlog, nothing waits, so a failure is repaired as fast as ever.
+ * @module
+ */
+import type { Instant, PeerId, RouteEffects } from "../../core/kernel/index.ts";
+
+interface Backlog {
+  readonly since: Instant;
+  /** The neighbour counts as silent after a pause of this length. */
+  readonly pauseMs: number;
+}
+
+export class Backlogs {
+  readonly #leastPauseMs: number;
+  readonly #byPeer = new Map<PeerId, Backlog>();
+
+  constructor(leastPauseMs: number) {
+    this.#leastPauseMs = leastPauseMs;
+  }
+
+  /** Returns whether the checkpoint ends a backlog. */
+  onCheckpoint(peer: PeerId, pauseMs: number, now: Instant): boolean {
+    if (pauseMs === 0) return this.#byPeer.delete(peer);
+    const since = this.#byPeer.get(peer)?.since ?? now;
+    this.#byPeer.set(peer, { since, pauseMs: Math.max(pauseMs, this.#leastPauseMs) });
+    return false;
+  }
+
+  forget(peer: PeerId): void {
+    this.#byPeer.delete(peer);
+  }
+
+  /** Whether the peer is sending a backlog, and has been doing so for at least `forMs`. */
+  isArriving(peer: PeerId, now: Instant, links: RouteEffects, forMs = 0): boolean {
+    const backlog = this.#byPeer.get(peer);
+    if (backlog === undefined || now - backlog.since < forMs) return false;
+    if (now - (links.receivedAt?.(peer) ?? -Infinity) < backlog.pauseMs) return true;
+    // On a full line, TCP can stall one connection for seconds while the others continue.
+    for (const other of this.#byPeer.keys())
+      if (other !== peer && links.isReceiving?.(other) === true) return true;
+    return false;
+  }
+}
