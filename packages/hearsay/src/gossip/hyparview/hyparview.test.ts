@@ -21,7 +21,9 @@ class Bench {
   readonly machine: HyParView;
   readonly #effects = Object.assign(new RecordedEffects<HyParViewMessage>(), {
     receivedAt: () => this.receivedAt,
+    isReceiving: (peer: PeerId) => this.peers.nameOf(peer) === this.receivingFrom,
   });
+  receivingFrom = "";
   /** When bytes last arrived on the links. */
   receivedAt = -Infinity;
   readonly #rng = new Sfc32(1);
@@ -378,6 +380,23 @@ describe("who wants to be a neighbour", () => {
     expect(bench.active).toEqual(["a"]);
     expect(bench.machine.deadline).toBe(Infinity);
   });
+});
+
+test("a request waits longer for its answer if its link has come up slowly", () => {
+  const bench = new Bench({}, "a");
+  bench.put({ type: "command", command: { type: "join", contacts: [] } });
+  bench.at(1500);
+  bench.put({ type: "linkUp", peer: bench.peer("a") });
+  expect(bench.at(5900)).not.toContain("unlink a");
+  expect(bench.at(6000)).toContain("unlink a");
+});
+
+test("a full view does not evict a neighbour whose message is arriving", () => {
+  const bench = withNeighbours("abcde", { activeSize: 5 });
+  bench.receivingFrom = "a";
+  for (const name of "fghijklmnop")
+    bench.hears(name, { type: "neighbour", priority: PRIORITY.high });
+  expect(bench.active).toContain("a");
 });
 
 describe("a shuffle", () => {

@@ -9,7 +9,7 @@
  * once, and then waits.
  * @module
  */
-import { later, NEVER, NO_PEER } from "../../core/kernel/index.ts";
+import { later, NEVER, NO_PEER, SilenceTimer } from "../../core/kernel/index.ts";
 import type {
   Instant,
   Message,
@@ -22,7 +22,8 @@ import type {
 interface PendingRequest {
   readonly peer: PeerId;
   readonly priority: number;
-  readonly endsAt: Instant;
+  readonly startedAt: Instant;
+  endsAt: Instant;
   asked: boolean;
 }
 
@@ -40,9 +41,7 @@ const MAX_PENDING_REQUESTS = 64;
 export class PendingRequests {
   readonly #config: PendingRequestsConfig;
   readonly #peers: Peers;
-  /**
-   * The pending requests. They are ordered by deadline, because all requests have the same timeout.
-   */
+  /** The pending requests, ordered by deadline. */
   private waiting: PendingRequest[] = [];
   private backedOff: PeerId[] = [];
 
@@ -82,7 +81,8 @@ export class PendingRequests {
     if (this.waiting.length >= MAX_PENDING_REQUESTS) return false;
     this.#peers.retain(peer);
     const endsAt = later(now, this.#config.neighbourTimeoutMs);
-    this.waiting.push({ peer, priority, endsAt, asked: false });
+    this.waiting.push({ peer, priority, startedAt: now, endsAt, asked: false });
+    this.#sort();
     return true;
   }
 
@@ -106,6 +106,19 @@ export class PendingRequests {
     if (request === undefined || request.asked) return undefined;
     request.asked = true;
     return request.priority;
+  }
+
+  /**
+   * Extends a request whose link has come up slowly. The peer evicts a neighbour when it accepts, so
+   * a request that is abandoned and repeated would keep breaking the links of a node on a full line.
+   */
+  onProgress(peer: PeerId, now: Instant): void {
+    const request = this.waiting.find((one) => one.peer === peer);
+    if (request === undefined) return;
+    const silence = new SilenceTimer();
+    silence.onProgress(now - request.startedAt);
+    request.endsAt = later(now, silence.limitMs(request.endsAt - now));
+    this.#sort();
   }
 
   /** Ends a request. Returns false if there was none. */
@@ -140,5 +153,9 @@ export class PendingRequests {
         ? candidates
         : candidates.filter((peer) => !this.backedOff.includes(peer));
     return open.length === 0 ? NO_PEER : (open[rng.below(open.length)] as PeerId);
+  }
+
+  #sort(): void {
+    this.waiting.sort((a, b) => a.endsAt - b.endsAt);
   }
 }
