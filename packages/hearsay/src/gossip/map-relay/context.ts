@@ -17,9 +17,9 @@ export type MapRelayCommand =
   | { readonly type: "expect"; readonly stores: readonly string[] }
   /**
    * The node is shutting down and makes no further writes. The `mapsHandedOver` event reports when
-   * it can exit.
+   * it can exit. After `timeoutMs`, it exits anyway.
    */
-  | { readonly type: "shutDown" }
+  | { readonly type: "shutDown"; readonly timeoutMs: number }
   | AntiEntropyCommand;
 
 /** Events are wrapped, because the application's own protocols can emit the same types. */

@@ -39,6 +39,21 @@ test("a source that answers is the only one", () => {
   expect(node.now).toBeGreaterThan(1000);
 });
 
+test("a source is not replaced while its bytes arrive", () => {
+  const node = newcomer().status("ab", READY, SMALL).clear();
+  node.isReceiving = true;
+  node.run(10_000).isReceiving = false;
+  expect(node.take("comparison")).toEqual([]);
+  expect(node.run(1100).take("comparison")).toEqual(["b: comparison"]);
+});
+
+test("a late answer of an abandoned source lengthens the wait for the next source", () => {
+  const node = newcomer().status("abx", READY, SMALL).run(1500).clear();
+  node.receive("a", { type: "comparison", parts: [{ store: "map", step: 1, payload: undefined }] });
+  expect(node.run(3900).take("comparison")).toEqual([]);
+  expect(node.run(200).take("comparison")).toEqual(["x: comparison"]);
+});
+
 test("a small map comes from another zone at once", () => {
   expect(newcomer().status("x", READY, SMALL).take("comparison")).toEqual(["x: comparison"]);
 });

@@ -17,7 +17,7 @@ import type { PeerId } from "../../core/kernel/index.ts";
 import type { MapStore } from "../maps/protocol/index.ts";
 import type { RelayContext } from "./context.ts";
 import { absent, READY, REMOVED, STATUS_ENTRIES } from "./wire.ts";
-import type { Clocks, ReplicaStatus } from "./wire.ts";
+import type { Clocks, Flow, ReplicaStatus } from "./wire.ts";
 
 /**
  * The number of hops within which a ready replica is found. With five neighbours per node, eight
@@ -83,10 +83,15 @@ export class Distances {
     return Math.min(HORIZON, Math.max(nearest + 1, counted));
   }
 
-  /** Sends a neighbour the status of all replicas, and the known clocks. */
-  greet(peer: PeerId, clocks: Clocks | undefined, { effects }: RelayContext): void {
+  /** Sends a neighbour the status of all replicas, the known clocks, and the first mark. */
+  greet(
+    peer: PeerId,
+    clocks: Clocks | undefined,
+    flow: Flow | undefined,
+    { effects }: RelayContext,
+  ): void {
     if (!this.ofNeighbours.has(peer)) this.ofNeighbours.set(peer, new Map());
-    effects.sendLinked(peer, { type: "status", replicas: [...this.own.values()], clocks });
+    effects.sendLinked(peer, { type: "status", replicas: [...this.own.values()], clocks, flow });
   }
 
   forget(peer: PeerId): void {
@@ -105,6 +110,14 @@ export class Distances {
     for (const statuses of this.ofNeighbours.values()) {
       const distance = statuses.get(store)?.distance ?? READY;
       if (distance !== READY && distance < HORIZON) return true;
+    }
+    return false;
+  }
+
+  /** Whether the neighbour is fetching its first copy of any map. */
+  awaitsCopy(peer: PeerId): boolean {
+    for (const { distance, hasSource } of this.ofNeighbours.get(peer)?.values() ?? []) {
+      if (hasSource && distance !== READY) return true;
     }
     return false;
   }

@@ -33,11 +33,37 @@ test("each neighbour is asked once, and again after it has reconnected", () => {
     "a: handOver",
     "c: handOver",
   ]);
-  expect(node.join("b").run(25).take("handOver")).toEqual(["b: handOver"]);
+  expect(node.join("b").run(1000).take("handOver")).toEqual(["b: handOver"]);
+});
+
+test("while a neighbour fetches the rows, the others are asked at doubling intervals", () => {
+  const node = answer(closing("abcde"), "a", "comparing");
+  expect(node.run(4000).timeline("handOver")).toEqual([
+    "b: handOver at 350",
+    "c: handOver at 850",
+    "d: handOver at 1850",
+    "e: handOver at 3850",
+  ]);
+});
+
+test.for(["refused", "full"] as const)(
+  "after the answer %s, the next neighbour is asked",
+  (state) => {
+    expect(answer(closing("abc"), "a", state).run(25).take("handOver")).toEqual(["b: handOver"]);
+  },
+);
+
+test("the nearest neighbour is asked first, and all others if it is silent", () => {
+  const node = writer().join("abc").pause(5).flow("c").pause(5).flow("ab").shutDown();
+  expect(node.run(100).timeline("handOver")).toEqual([
+    "c: handOver at 35",
+    "a: handOver at 135",
+    "b: handOver at 135",
+  ]);
 });
 
 test("one confirmation is enough, and the node then releases its links", () => {
-  const node = answer(answer(closing("ab"), "a", "complete"), "b", "refused").clear();
+  const node = answer(answer(closing("ab").run(300), "a", "complete"), "b", "refused").clear();
   expect(node.run(25).take()).toEqual([
     "mapsHandedOver",
     "a: leave",
@@ -181,7 +207,7 @@ describe("the request of another node", () => {
   test.for([0, 100])(
     "voids earlier requests once it is confirmed: their answer comes after %i ms",
     (ms) => {
-      const node = closing("az");
+      const node = closing("za");
       const [earlier] = node.sent("handOver", "z");
       node.receive("a", request).serve(node.replica("a", "l")).run(ms);
       expect(mayExit(answer(node, "z", "complete", earlier).run(2000))).toBe(false);

@@ -3,6 +3,10 @@
  * hands the rows over in turn when it closes. anti-entropy/hand-over-answers.ts implements the
  * receiving side.
  *
+ * Each neighbour that is asked fetches the rows that it lacks, so the node asks one neighbour at a
+ * time. It asks the next neighbour after a refusal, and all neighbours after silence. A neighbour
+ * that answers may still be too slow, so further neighbours follow at doubling intervals.
+ *
  * A node that once had the rows may no longer have them. Every map with rows therefore needs a
  * confirmation, whichever node wrote the rows, and a confirmation counts only while its sender is a
  * neighbour.
@@ -13,11 +17,13 @@
  * the highest name, which needs a neighbour that keeps running.
  * @module
  */
-import type { PeerId } from "../../core/kernel/index.ts";
+import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { AntiEntropyMessage, HandOverAnswer } from "../anti-entropy/index.ts";
 import type { MapStore } from "../maps/protocol/index.ts";
 import type { RelayContext } from "./context.ts";
 import type { MapNeighbours } from "./neighbours.ts";
+import type { PacedLink } from "./paced-link.ts";
 
 export type HandOverRequest = Extract<AntiEntropyMessage, { type: "handOver" }>;
 
@@ -33,6 +39,11 @@ export function pullRequest({ name, index }: MapStore, ticket: number): HandOver
   return { type: "handOver", store: name, ticket, high, low };
 }
 
+/** The least wait for an answer, in addition to two round trips. */
+const ANSWER_MS = 50;
+/** With this first interval, five neighbours are asked within half of the time. */
+const FIRST_SHARE = 1 / 32;
+
 interface Request {
   /** The version of the store's unreplicated writes, which also serves as the ticket. */
   readonly version: number;
@@ -42,23 +53,36 @@ interface Request {
 export class MapHandOver {
   readonly #neighbours: MapNeighbours;
   private readonly requests = new Map<string, Request>();
+  /** The neighbours that get the requests. */
+  private readonly asked = new Set<PeerId>();
+  /** The time of the latest request. */
+  private askedAt = 0 as Instant;
+  private nextAt = 0 as Instant;
+  private readonly intervalMs: number;
 
-  constructor(neighbours: MapNeighbours) {
+  constructor(neighbours: MapNeighbours, timeoutMs: number) {
     this.#neighbours = neighbours;
+    this.intervalMs = FIRST_SHARE * timeoutMs;
   }
 
   /**
-   * Sends requests to the neighbours that have not been asked yet. Returns whether the node may
-   * exit.
+   * Sends the requests that are due. Returns whether the node may exit.
+   * @param favourite the neighbour that most probably has this node's latest writes
    */
-  advance(stores: readonly MapStore[], context: RelayContext): boolean {
+  advance(stores: readonly MapStore[], favourite: PeerId, context: RelayContext): boolean {
     const pending = stores.filter((store) => this.#isPending(store));
+    const further = this.#candidates(favourite).slice(0, this.#countDue(pending, context));
+    for (const peer of further) this.asked.add(peer);
+    if (further.length > 0)
+      this.nextAt = later(context.now, this.intervalMs * 2 ** (this.asked.size - 1));
     for (const store of pending) {
       const { version, answers } = this.#requestOf(store);
-      for (const peer of this.#neighbours.members) {
+      for (const peer of this.asked) {
         if (answers.has(peer)) continue;
         answers.set(peer, "asked");
-        context.effects.sendLinked(peer, pullRequest(store, version));
+        this.askedAt = context.now;
+        // The request follows the queued writes, so that the neighbour does not fetch them too.
+        this.#neighbours.send(peer, pullRequest(store, version), context);
       }
     }
     return pending.length === 0;
@@ -69,8 +93,43 @@ export class MapHandOver {
     if (request?.version === ticket) request.answers.set(peer, state);
   }
 
+  hasAsked(peer: PeerId): boolean {
+    return this.asked.has(peer);
+  }
+
   forget(peer: PeerId): void {
     for (const { answers } of this.requests.values()) answers.delete(peer);
+    this.asked.delete(peer);
+  }
+
+  /** Returns the neighbours that have not been asked, starting with the most promising. */
+  #candidates(favourite: PeerId): PeerId[] {
+    const rank = ([peer, link]: [PeerId, PacedLink]): number =>
+      link.isUsable ? Number(peer !== favourite) : 2;
+    return [...this.#neighbours.links]
+      .filter(([peer]) => !this.asked.has(peer))
+      .sort((a, b) => rank(a) - rank(b) || roundTripOf(a[1]) - roundTripOf(b[1]))
+      .map(([peer]) => peer);
+  }
+
+  /** Returns how many further neighbours are asked now. */
+  #countDue(pending: readonly MapStore[], { now, effects }: RelayContext): number {
+    let count = Number(now >= this.nextAt);
+    const isSilent = [...this.asked].every((peer) => {
+      const link = this.#neighbours.links.get(peer) as PacedLink;
+      // A request may be waiting behind writes.
+      if (link.isAwaiting) return link.isSilent;
+      const activeAt = Math.max(this.askedAt, effects.receivedAt?.(peer) ?? -Infinity);
+      return now - activeAt >= ANSWER_MS + 2 * roundTripOf(link);
+    });
+    for (const store of pending) {
+      const { answers } = this.#requestOf(store);
+      const states = new Set(Array.from(this.asked, (peer) => answers.get(peer)));
+      if (states.has("comparing") || states.has("searching") || states.has(undefined)) continue;
+      if (!states.has("asked")) count = 1;
+      else if (isSilent) return Infinity;
+    }
+    return count;
   }
 
   #isPending(store: MapStore): boolean {
@@ -87,4 +146,8 @@ export class MapHandOver {
     }
     return request;
   }
+}
+
+function roundTripOf(link: PacedLink): number {
+  return link.roundTripMs ?? ROUND_TRIP_MS;
 }

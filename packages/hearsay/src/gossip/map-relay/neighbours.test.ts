@@ -190,7 +190,7 @@ describe("with peer sampling", () => {
     const node = sampling().join("a");
     node.isReceiving = true;
     node.run(10_000).isReceiving = false;
-    expect(node.run(1000).timeline("leave")).toEqual(["a: leave at 11000"]);
+    expect(node.run(6000).timeline("leave")).toEqual(["a: leave at 16000"]);
   });
 
   test("a pause of this process drops no neighbour", () => {

@@ -26,15 +26,6 @@ export interface NeighbourOptions {
 
 type ChangeListener = (peer: PeerId, isUp: boolean, context: RelayContext) => void;
 
-interface Neighbour {
-  readonly link: PacedLink;
-  /**
-   * The number of sweeps since the neighbour's last message. Sweeps are counted instead of time, so
-   * that a pause of this process does not remove any neighbour.
-   */
-  silentSweeps: number;
-}
-
 /**
  * The number of neighbours without HyParView. There is no tree then, so a write crosses every link,
  * and more neighbours would increase the traffic.
@@ -55,7 +46,12 @@ export class MapNeighbours implements PeerSampler {
   readonly #options: NeighbourOptions;
   readonly #onChange: ChangeListener;
   /** The linked neighbours, ordered from the oldest to the newest link. */
-  private readonly linked = new Map<PeerId, Neighbour>();
+  private readonly linked = new Map<PeerId, PacedLink>();
+  /**
+   * The number of sweeps since each neighbour's last bytes. Sweeps are counted instead of time, so
+   * that a pause of this process does not remove any neighbour.
+   */
+  private readonly silentSweeps = new Map<PeerId, number>();
   private readonly dialedAt = new Map<PeerId, Instant>();
   /** The peers that are temporarily not dialed again, keyed by address and name. */
   private readonly skipped = new Map<string, "untilRetry" | "untilSweep">();
@@ -73,6 +69,10 @@ export class MapNeighbours implements PeerSampler {
 
   get members(): PeerId[] {
     return [...this.linked.keys()];
+  }
+
+  get links(): ReadonlyMap<PeerId, PacedLink> {
+    return this.linked;
   }
 
   has(peer: PeerId): boolean {
@@ -96,7 +96,7 @@ export class MapNeighbours implements PeerSampler {
   }
 
   send(peer: PeerId, message: AntiEntropyMessage, context: RelayContext): void {
-    this.linked.get(peer)?.link.send(message, context);
+    this.linked.get(peer)?.send(message, context);
   }
 
   /**
@@ -117,7 +117,9 @@ export class MapNeighbours implements PeerSampler {
       if (overlay !== undefined || isShort()) this.#dial(peer, context);
       else if (isReplacing && this.#dial(peer, context)) {
         isReplacing = false;
-        if (this.size >= DEGREE.wanted) this.remove(this.members[0] as PeerId, context);
+        // Closing a slow link would waste the part of its transfer that is in flight.
+        const [oldest] = [...this.linked].find(([, link]) => !link.isSlow(context)) ?? [];
+        if (this.size >= DEGREE.wanted && oldest !== undefined) this.remove(oldest, context);
       }
     }
     // With peer sampling, the view can consist entirely of exited jobs and of new nodes that know
@@ -145,10 +147,12 @@ export class MapNeighbours implements PeerSampler {
     const { view, overlay } = this.#options;
     const isHeartbeatDue = ++this.sweeps % SWEEPS.perHeartbeat === 0;
     for (const [key, reason] of this.skipped) if (reason === "untilSweep") this.skipped.delete(key);
-    for (const [peer, neighbour] of this.linked) {
+    for (const peer of this.linked.keys()) {
       if (overlay !== undefined && view.members.includes(peer)) continue;
-      const isSilent =
-        ++neighbour.silentSweeps > SWEEPS.untilSilent && !effects.isReceiving?.(peer);
+      const hasReceived = now - (effects.receivedAt?.(peer) ?? -Infinity) < SWEEP_MS;
+      const sweeps = 1 + (hasReceived ? 0 : (this.silentSweeps.get(peer) ?? 0));
+      this.silentSweeps.set(peer, sweeps);
+      const isSilent = sweeps > SWEEPS.untilSilent;
       if (isSilent || (overlay === undefined && this.size > DEGREE.most))
         this.remove(peer, context);
       else if (isHeartbeatDue) effects.sendLinked(peer, { type: "status", replicas: [] });
@@ -161,7 +165,7 @@ export class MapNeighbours implements PeerSampler {
     if (!this.dialedAt.delete(peer)) context.effects.link(peer);
     if (this.deadline === NEVER) this.deadline = later(context.now, SWEEP_MS);
     this.skipped.delete(this.#keyOf(peer));
-    this.linked.set(peer, { link: new PacedLink(peer), silentSweeps: 0 });
+    this.linked.set(peer, new PacedLink(peer));
     this.#onChange(peer, true, context);
   }
 
@@ -175,12 +179,11 @@ export class MapNeighbours implements PeerSampler {
   }
 
   onMessage(peer: PeerId): void {
-    const neighbour = this.linked.get(peer);
-    if (neighbour !== undefined) neighbour.silentSweeps = 0;
+    this.silentSweeps.delete(peer);
   }
 
   onLinkFree(peer: PeerId, context: RelayContext): void {
-    this.linked.get(peer)?.link.onFree(context);
+    this.linked.get(peer)?.onFree(context);
   }
 
   onLinkUp(peer: PeerId, context: RelayContext): void {
@@ -192,6 +195,7 @@ export class MapNeighbours implements PeerSampler {
   onLost(peer: PeerId, reason: StreamFailure | "closed", context: RelayContext): void {
     const wasDialed = this.dialedAt.delete(peer);
     if (!wasDialed && !this.linked.delete(peer)) return;
+    this.silentSweeps.delete(peer);
     const { known, peers } = this.#options;
     const isGone = wasDialed && known.onDialFailed(entryOf(peer, peers), reason, context.effects);
     this.skipped.set(this.#keyOf(peer), isGone ? "untilRetry" : "untilSweep");

@@ -1,10 +1,10 @@
 /**
  * The messages of `MapRelay`. They are sent only on links.
  *
- *     08 6e 01 to 05, 0c, 0d                        as in anti-entropy/wire.ts
- *     08 6e 20 []                                   join    the sender has become a neighbour
- *     08 6e 21 []                                   leave   the sender is not a neighbour
- *     08 6e 22 [[ReplicaStatus, …], Clocks, Route]  status  changed replicas (heartbeat: none)
+ *     08 6e 01 to 05, 0c, 0d                              as in anti-entropy/wire.ts
+ *     08 6e 20 []                                         join    the sender has become a neighbour
+ *     08 6e 21 []                                         leave   the sender is not a neighbour
+ *     08 6e 22 [[ReplicaStatus, …], Clocks, Route, Flow]  status  changed replicas (heartbeat: none)
  *
  * @module
  */
@@ -76,11 +76,26 @@ export interface Clocks {
   readonly others: readonly RelayedClock[];
 }
 
+/** The sender's end of the link (paced-link.ts). Version 0.8 ignores it, and sends none. */
+export interface Flow {
+  /** The number of the sender's latest mark. The receiver acknowledges a new number at once. */
+  readonly mark: number;
+  /** The number of the receiver's latest mark that has arrived. */
+  readonly acknowledged: number;
+  /** Whether at least a part of the window is unacknowledged, or is about to be sent. */
+  readonly isLoading: boolean;
+  /** Whether the sender's messages are waiting for a slow line. */
+  readonly isSlow: boolean;
+  /** Whether the sender has paused the link. */
+  readonly isPaused: boolean;
+}
+
 interface Status {
   readonly type: "status";
   readonly replicas: readonly ReplicaStatus[];
   readonly clocks?: Clocks | undefined;
   readonly route?: Route | undefined;
+  readonly flow?: Flow | undefined;
 }
 
 export type RelayMessage =
@@ -119,6 +134,14 @@ const ROUTE = record<Route>({
   isParent: bool(),
 });
 
+const FLOW = record<Flow>({
+  mark: uint32(),
+  acknowledged: uint32(),
+  isLoading: bool(),
+  isSlow: bool(),
+  isPaused: bool(),
+});
+
 const TIME = int(0, LAST_WALL_MS);
 const CLOCKS = record<Clocks>({
   own: record<ClockReading>({ wallMs: TIME, ageMs: optional(TIME), ownMs: optional(TIME) }, 1),
@@ -140,9 +163,10 @@ export const RELAY_MESSAGES: readonly MessageType<RelayMessage>[] = [
       replicas: list(REPLICA_STATUS, STATUS_ENTRIES),
       clocks: optional(CLOCKS),
       route: optional(ROUTE),
+      flow: optional(FLOW),
     },
     undefined,
-    2,
+    3,
   ),
 ];
 

@@ -30,6 +30,8 @@ export type TreeInput =
    */
   | { readonly type: "up"; readonly peer: PeerId; readonly isRemote: boolean }
   | { readonly type: "down"; readonly peer: PeerId }
+  /** No route leads through a link that is up but unusable, such as the link to a hung node. */
+  | { readonly type: "usable"; readonly peer: PeerId; readonly isUsable: boolean }
   | { readonly type: "route"; readonly peer: PeerId; readonly route: Route }
   | { readonly type: "timeout" };
 
@@ -46,6 +48,7 @@ interface Link {
   readonly isRemote: boolean;
   /** The neighbour's route, or `undefined` until it announces one. */
   route: Route | undefined;
+  isUsable: boolean;
 }
 
 type Path = Omit<Route, "isParent"> & { readonly parent: PeerId };
@@ -76,6 +79,11 @@ export class SpanningTree {
     this.path = this.#asRoot = { root, hops: 0, crossings: 0, parent: NO_PEER };
   }
 
+  /** The neighbour that leads to the root, or `NO_PEER` at the root. */
+  get parent(): PeerId {
+    return this.path.parent;
+  }
+
   /** Whether the link to this neighbour is, or may be, part of the tree. */
   includes(peer: PeerId, now: Instant): boolean {
     const route = this.links.get(peer)?.route;
@@ -88,14 +96,17 @@ export class SpanningTree {
     const { peer } = input;
     const link = this.links.get(peer);
     if (input.type === "up") {
-      this.links.set(peer, { isRemote: input.isRemote, route: link?.route });
+      const { route, isUsable = true } = link ?? {};
+      this.links.set(peer, { isRemote: input.isRemote, route, isUsable });
       return this.#announce(peer, effects);
     }
     if (link === undefined) return;
     if (input.type === "route") link.route = input.route;
-    else this.links.delete(peer);
+    else if (input.type === "down") this.links.delete(peer);
+    else if (link.isUsable === input.isUsable) return;
+    else link.isUsable = input.isUsable;
     if (link.route === undefined) return;
-    this.settledAt = later(now, SETTLE_MS);
+    if (input.type !== "usable") this.settledAt = later(now, SETTLE_MS);
     this.deadline = earlier(this.deadline, later(now, REVIEW_MS));
   }
 
@@ -104,7 +115,8 @@ export class SpanningTree {
     this.deadline = NEVER;
     const old = this.path;
     let best = this.#asRoot;
-    for (const [parent, { route, isRemote }] of this.links) {
+    for (const [parent, { route, isRemote, isUsable }] of this.links) {
+      if (!isUsable) continue;
       if (route === undefined || route.isParent || route.hops >= MAX_TREE_HOPS) continue;
       const crossings = Math.min(route.crossings, route.hops) + Number(isRemote);
       const path = { root: route.root, hops: route.hops + 1, crossings, parent };
@@ -113,6 +125,7 @@ export class SpanningTree {
     }
     if (compare(best, old) === 0 && best.parent === old.parent) return;
     this.path = best;
+    if (this.links.get(old.parent)?.isUsable === false) this.settledAt = later(now, SETTLE_MS);
     for (const peer of this.links.keys()) this.#announce(peer, effects);
     if (best.parent !== old.parent && best.parent !== NO_PEER) effects.parentChanged(best.parent);
   }

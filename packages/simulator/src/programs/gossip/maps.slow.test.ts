@@ -198,8 +198,10 @@ test(
     const [a, b] = await form(cluster, 2);
     const maps = Array.from({ length: 1023 }, (_, i) => a.gossip.map(`map${i}`));
     await b.gossip.map("extra").set("k", 1);
-    await Promise.all(maps.map((map) => map.ready()));
+    // Once b learns that a map is ready and empty, that map can make room.
+    await maps[0]!.ready();
     expect(() => b.gossip.map("another")).toThrow(/already holds 1024 maps/u);
+    await Promise.all(maps.map((map) => map.ready()));
     expect([a.troubles, b.troubles]).toEqual([["ERR_QUEUE_FULL"], ["ERR_QUEUE_FULL"]]);
     await Promise.all(maps.map((map) => map.close()));
     await cluster.sleep("65s");

@@ -17,7 +17,7 @@ import { FixedFindings } from "../../peer-finder/test/fixed-findings.ts";
 import type { MapRelayCommand, MapRelayEvent } from "../context.ts";
 import { MapRelay } from "../map-relay.ts";
 import { RELAY_CHANNEL } from "../wire.ts";
-import type { Clocks, RelayMessage, ReplicaStatus } from "../wire.ts";
+import type { Clocks, Flow, RelayMessage, ReplicaStatus } from "../wire.ts";
 
 interface Options extends Partial<AntiEntropyConfig>, Partial<Pick<MapsConfig, "limits">> {
   /** The peers in the overlay's view, one letter each. */
@@ -48,8 +48,10 @@ export class ScriptedRelay {
   readonly known: KnownPeers;
   view: string;
   remembered: PeerEntry[];
-  /** Whether a large message is arriving on the links. */
+  /** Whether a large message is arriving on the links. Other bytes arrive only with messages. */
   isReceiving = false;
+  /** This node's latest report on the link to each peer. */
+  readonly flows: Map<string, Flow> = new Map();
   readonly #scene = new Scene();
   readonly #random = new Sfc32(1);
   /** Each random delay has its mean. */
@@ -58,6 +60,7 @@ export class ScriptedRelay {
     unit: () => 0.5,
     fork: () => this.#rng,
   };
+  readonly #receivedAt = new Map<PeerId, Instant>();
   #output: Output[] = [];
 
   constructor({
@@ -144,7 +147,7 @@ export class ScriptedRelay {
 
   shutDown(): this {
     this.known.onClosing(this.now);
-    return this.command({ type: "shutDown" });
+    return this.command({ type: "shutDown", timeoutMs: 8000 });
   }
 
   // The overlay, the links and the clock
@@ -186,6 +189,7 @@ export class ScriptedRelay {
 
   receive(name: string, sent: RelayMessage, carrier: "link" | "datagram" = "link"): this {
     const [from, peer] = [entryNamed(name).address, this.#peer(name)];
+    this.#receivedAt.set(peer, this.now);
     return this.#handle({ type: "message", message: this.#overWire(sent), from, peer, carrier });
   }
 
@@ -205,6 +209,23 @@ export class ScriptedRelay {
   status(names: string, distance: number, more: Partial<ReplicaStatus> = {}): this {
     const replicas = [{ store: "map", distance, hasSource: false, isPartial: false, ...more }];
     for (const name of names) this.receive(name, { type: "status", replicas });
+    return this;
+  }
+
+  /** These peers report on their links, and acknowledge all marks that this node has sent. */
+  flow(names: string, more: Partial<Flow> = {}): this {
+    for (const name of names) {
+      const acknowledged = this.flows.get(name)?.mark ?? 0;
+      const flow = {
+        mark: 1,
+        acknowledged,
+        isLoading: false,
+        isSlow: false,
+        isPaused: false,
+        ...more,
+      };
+      this.receive(name, { type: "status", replicas: [], flow });
+    }
     return this;
   }
 
@@ -309,6 +330,8 @@ export class ScriptedRelay {
   #handle(input: TenantInput<RelayMessage, MapRelayCommand>): this {
     const effects = Object.assign(new RecordedEffects<RelayMessage>(), {
       isReceiving: () => this.isReceiving,
+      receivedAt: (peer: PeerId) =>
+        this.isReceiving ? this.now : (this.#receivedAt.get(peer) ?? -Infinity),
     });
     this.machine.handle(input, this.now, this.#rng, effects);
     for (const effect of effects.take())
@@ -330,6 +353,7 @@ export class ScriptedRelay {
     switch (effect.type) {
       case "sendLinked": {
         const [to, message] = [this.peers.nameOf(effect.peer), this.#overWire(effect.message)];
+        if (message.type === "status" && message.flow) this.flows.set(to, message.flow);
         if (message.type === "status" && message.route)
           return { type: "route", text: `${to}: route`, to, message };
         if (message.type === "status" && message.clocks && message.replicas.length === 0)

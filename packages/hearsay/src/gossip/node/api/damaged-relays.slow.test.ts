@@ -104,7 +104,7 @@ test("no damaged message makes the relay of maps throw", () => {
         epoch: 1,
       }),
     commands: (step, wallMs) => {
-      if (step === STEPS - 50) return [{ type: "shutDown" }];
+      if (step === STEPS - 50) return [{ type: "shutDown", timeoutMs: 8000 }];
       if (step > STEPS - 50 || step % 9 !== 0) return [];
       const mutations = [
         { type: "set", key: `k${step % 7}`, value: Uint8Array.of(step) },

@@ -164,14 +164,14 @@ export class GossipMaps {
    * Rejects further writes, and resolves when neighbours have confirmed all maps. The promise
    * rejects if the node stops first.
    */
-  async handOver(): Promise<void> {
+  async handOver(timeoutMs: number): Promise<void> {
     this.#open.refuse();
     for (const { shared } of this.#open.stores.values()) {
       if (shared.validating !== undefined) await shared.validating;
     }
     this.#writes.refuse();
     this.#writes.spread();
-    this.#command({ type: "shutDown" });
+    this.#command({ type: "shutDown", timeoutMs });
     if (this.#node?.maps !== undefined) await this.#handedOver.wait();
   }
 

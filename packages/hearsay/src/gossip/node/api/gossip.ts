@@ -520,7 +520,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const ofMaps = "this node's maps, so the maps or their latest writes";
     const ofMessages = "the messages that this node has published or taken over, so they";
     const unconfirmed = new Set([ofMaps, ofMessages]);
-    const maps = this.#maps.handOver().then(() => void unconfirmed.delete(ofMaps));
+    const maps = this.#maps.handOver(closeTimeoutMs).then(() => void unconfirmed.delete(ofMaps));
     // Maps are handed over before messages. Otherwise, each of two closing nodes could refuse what
     // its peer still has to hand over.
     const halfTime = { clock, at: later(startedAt, closeTimeoutMs / 2), onTimeout: noop };
