@@ -148,7 +148,7 @@ export interface MembershipNodeOptions {
    * @default 128
    */
   readonly stateRowsPerWrite: number;
-  /** The timeout of a whole membership stream, in milliseconds. @default 10000 */
+  /** The milliseconds without progress after which a membership stream fails. @default 10000 */
   readonly streamTimeoutMs: number;
   /**
    * How long to wait until a leave has been gossiped often enough, in milliseconds.

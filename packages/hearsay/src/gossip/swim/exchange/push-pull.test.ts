@@ -222,6 +222,20 @@ describe("whoever dials", () => {
     ]);
   });
 
+  test("gets more time for each 8 KiB of a state, but not for single bytes", () => {
+    const limits = { ...tiny, maxStateRows: 1000, maxStateBytes: 1 << 20 };
+    const { open, tell, pushPull } = pushPullOf({ limits });
+    const state = Uint8Array.from(stateOf("b", 1000).flatMap((piece) => [...piece]));
+    const arrive = (from: number, to: number, ms: number) => {
+      tell({ type: "chunk", exchange: exchange(1), bytes: state.subarray(from, to) }, ms);
+      return pushPull.deadline;
+    };
+    open(0, "b:1");
+    expect([arrive(0, 8191, 100), arrive(8191, 8192, 150), arrive(8192, 8193, 300)]).toEqual([
+      200, 350, 350,
+    ]);
+  });
+
   test("gives up when its time is over", () => {
     const { open, timeout, pushPull } = pushPullOf();
     open(0, "b:1");

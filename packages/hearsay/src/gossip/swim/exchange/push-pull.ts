@@ -68,6 +68,11 @@ const STREAMS_ONLY_SPEEDUP = 10;
 const FOLLOW_UP_GOSSIPS = 8;
 /** While members keep returning, the delay of follow-up exchanges grows by at most this factor. */
 const MAX_CATCH_UP_BACKOFF = 4;
+/**
+ * The timeout of an exchange restarts each time that this many bytes have arrived. A peer that
+ * sends only an occasional byte therefore cannot keep its slot.
+ */
+const PROGRESS_BYTES = 8 << 10;
 
 // The longest list that is merged at once, which equals the number of rows in one write. A longer
 // list is merged in steps, because each new member causes events and log lines.
@@ -255,15 +260,20 @@ export class PushPull {
     const session = this.sessions.get(input.exchange);
     if (session === undefined || session.mergedRows !== undefined) return;
     switch (input.type) {
-      case "chunk":
-        if (this.#hasCapacityFor(session, input.part?.size ?? input.bytes.length)) {
-          return this.#handleChunk(session, input, now, effects);
+      case "chunk": {
+        const steps = Math.floor(session.receivedBytes / PROGRESS_BYTES);
+        if (!this.#hasCapacityFor(session, input.part?.size ?? input.bytes.length)) {
+          effects.drop("tooManyInboundBytes");
+          return this.#fail(session, { reason: "overLimit" }, now, effects);
         }
-        effects.drop("tooManyInboundBytes");
-        return this.#fail(session, { reason: "overLimit" }, now, effects);
+        const isProgress = session.receivedBytes >= (steps + 1) * PROGRESS_BYTES;
+        if (isProgress && session.received === undefined) this.#restartTimeout(session.id, now);
+        return this.#handleChunk(session, input, now, effects);
+      }
       case "writable":
-        if (session.writer !== undefined) this.#writeMore(session, now, effects);
-        return;
+        if (session.writer === undefined) return;
+        this.#restartTimeout(session.id, now);
+        return this.#writeMore(session, now, effects);
       case "opened":
         session.writer = this.#needs.openState(session.isJoin);
         return this.#writeMore(session, now, effects);
@@ -339,6 +349,10 @@ export class PushPull {
   ): void {
     const reader = new StreamMessageReader(this.#needs.limits);
     this.sessions.set(id, { id, role, address, reader, isJoin, receivedBytes: 0 });
+    this.#restartTimeout(id, now);
+  }
+
+  #restartTimeout(id: ExchangeId, now: Instant): void {
     this.deadlines.set(id, later(now, this.#config.streamTimeoutMs));
   }
 
