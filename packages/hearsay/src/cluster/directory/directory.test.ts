@@ -170,6 +170,26 @@ describe("a multicast whose acknowledgement names rows", () => {
     expect(wants(node.run(9000))).toEqual([`${other} from ${other} at 250`]);
   });
 
+  test("asks no one else while an answer that began in time is arriving", () => {
+    const node = waiting("a", "b").line({ arrivingSince: 1000 });
+    expect(wants(node.run(4000))).toEqual([]);
+    expect(wants(node.line({ arrivingSince: 1001 }).run(250))).toHaveLength(1);
+  });
+
+  test("waits a second from the latest progress of the request, or part of the answer", () => {
+    const queued = waiting("a", "b").line({ silentSince: 700 });
+    expect(wants(queued.run(2000))).toEqual([expect.stringMatching(/ at 1700$/u)]);
+    const node = waiting("a", "b");
+    const source = node.posts("want")[0]!.to;
+    node.run(900).receive(source, { ...rows(), isLast: false });
+    expect(wants(node.run(2000))).toEqual([expect.stringMatching(/ at 1900$/u)]);
+  });
+
+  test("waits for a member whose session makes progress, and skips it half a second later", () => {
+    const node = start("a").declare("news").line({ silentSince: 3000 });
+    expect([isSettled(node.run(3499)), isSettled(node.run(1))]).toEqual([false, true]);
+  });
+
   test("asks one owner at a time for all remaining rows", () => {
     const node = waiting("a", "b", "c").run(1000);
     expect(wants(node)).toEqual([expect.stringMatching(/^\w\w from \w at 1000$/u)]);

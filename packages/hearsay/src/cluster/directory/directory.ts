@@ -153,6 +153,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
     this.newcomers = new Newcomers(ring);
     this.multicasts = new AckedMulticasts(peers, {
       treeOf: () => ring.tree,
+      waitsForProgress: true,
       send: (peer, id, reach, changes, context) => {
         // Introduce the origin, because its row counts only if it is a known member, and this
         // multicast is faster than the gossip about its join.
@@ -513,6 +514,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
       case "rows":
         for (const row of message.rows) this.#onRow(row, context);
         if (message.isLast) this.missing.onAnswered(peer, true, context.now);
+        else this.missing.onPart(peer, context.now);
     }
   }
 

@@ -5,12 +5,15 @@
  * necessary. If a multicast of this node is waiting for the rows, their owners are asked next, one
  * owner at a time and each for all remaining rows. A newcomer therefore gets the whole table over
  * few connections, even if many members join at once.
+ *
+ * No request is made while the row may be arriving, because two copies would share a slow line.
  * @module
  */
 import {
   Deadlines,
   later,
   LazyMap,
+  NEVER,
   NO_PEER,
   RESPONSE_MS,
   ROUND_TRIP_MS,
@@ -19,6 +22,7 @@ import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { PacedPosts } from "./paced-posts.ts";
 import type { DirectoryTable } from "./table.ts";
+import { KEY_MESSAGES } from "./wire.ts";
 import type { DirectoryContext, RowVersion } from "./wire.ts";
 
 /**
@@ -27,8 +31,8 @@ import type { DirectoryContext, RowVersion } from "./wire.ts";
  */
 export const MULTICAST_GRACE_MS: number = ROUND_TRIP_MS;
 /**
- * How long to wait for an answer, except from the row's owner, which has no time limit. The time is
- * enough to connect between continents.
+ * How long to wait for an answer to begin, except from the row's owner, which has no time limit.
+ * The time is enough to connect between continents.
  */
 const ANSWER_MS = RESPONSE_MS;
 /** At the first attempt, the source may itself still be waiting for the row. */
@@ -48,6 +52,8 @@ interface MissingRow {
   asked: PeerId;
   /** Whether a multicast of this node is waiting for the row. */
   isAwaited: boolean;
+  /** When the next request is due. Only a message that began to arrive by then postpones it. */
+  dueAt: Instant;
 }
 
 export class MissingRows {
@@ -90,7 +96,14 @@ export class MissingRows {
     if (version <= this.#table.versionOf(member)) return;
     if (this.#ring.named(member) === undefined) return this.#keepEarly(member, version, source);
     const known = this.rows.get(member);
-    const row = known ?? { version, source, attempts: 0, asked: NO_PEER, isAwaited: false };
+    const row = known ?? {
+      version,
+      source,
+      attempts: 0,
+      asked: NO_PEER,
+      isAwaited: false,
+      dueAt: at,
+    };
     // Keep an earlier target version, or this node would never catch up with a member that changes
     // its names continuously.
     if (isAwaited && !row.isAwaited) {
@@ -99,7 +112,7 @@ export class MissingRows {
       this.awaited++;
     }
     this.rows.set(member, row);
-    if (row.asked === NO_PEER && at < this.timers.get(member)) this.timers.set(member, at);
+    if (row.asked === NO_PEER && at < this.timers.get(member)) this.#schedule(member, row, at);
   }
 
   /** Called when a member has joined or returned. */
@@ -134,17 +147,31 @@ export class MissingRows {
       if (row.asked !== peer) continue;
       row.asked = NO_PEER;
       if (isFinal && this.#ring.named(member) === peer) this.#delete(member, row);
-      else this.timers.set(member, later(now, MULTICAST_GRACE_MS));
+      else this.#schedule(member, row, later(now, MULTICAST_GRACE_MS));
+    }
+  }
+
+  /** Called when a peer has sent a part of its answer, and more will follow. */
+  onPart(peer: PeerId, now: Instant): void {
+    for (const [member, row] of this.rows) {
+      const hasTimer = row.asked === peer && this.timers.get(member) !== NEVER;
+      if (hasTimer) this.#schedule(member, row, later(now, ANSWER_MS));
     }
   }
 
   timeout(context: DirectoryContext): void {
     const wanted = new Map<PeerId, string[]>();
     let firstOwner: PeerId | undefined;
+    let arrivingSince: number | undefined;
     for (;;) {
       const member = this.timers.takeDue(context.now);
       if (member === undefined) break;
       const row = this.rows.get(member) as MissingRow;
+      if (this.#awaitsAck(member, row, context)) continue;
+      if ((arrivingSince ??= keysArrivingSince(context)) <= row.dueAt) {
+        this.timers.set(member, later(context.now, MULTICAST_GRACE_MS));
+        continue;
+      }
       const owner = this.#ring.named(member) as PeerId;
       const hasFailed = row.asked !== NO_PEER || row.attempts >= ATTEMPTS_AT_SOURCE;
       if (!hasFailed && this.#ring.has(row.source)) {
@@ -158,7 +185,7 @@ export class MissingRows {
         this.#delete(member, row);
         continue;
       }
-      if (row.asked !== owner) this.timers.set(member, later(context.now, ANSWER_MS));
+      if (row.asked !== owner) this.#schedule(member, row, later(context.now, ANSWER_MS));
       const members = wanted.get(row.asked) ?? [];
       members.push(member);
       wanted.set(row.asked, members);
@@ -166,9 +193,26 @@ export class MissingRows {
     for (const [peer, members] of wanted) this.#posts.add(peer, { type: "want", members }, context);
   }
 
+  /** Extends the wait while the request may still be queued in a session that makes progress. */
+  #awaitsAck(member: string, row: MissingRow, { now, effects }: DirectoryContext): boolean {
+    const since = row.asked === NO_PEER ? NEVER : (effects.silentSince?.(row.asked) ?? NEVER);
+    if (since === NEVER || later(since, ANSWER_MS) <= now) return false;
+    this.#schedule(member, row, later(since, ANSWER_MS));
+    return true;
+  }
+
+  #schedule(member: string, row: MissingRow, at: Instant): void {
+    row.dueAt = at;
+    this.timers.set(member, at);
+  }
+
   #delete(member: string, row: MissingRow): void {
     this.rows.delete(member);
     this.timers.delete(member);
     if (row.isAwaited) this.awaited--;
   }
+}
+
+function keysArrivingSince({ effects }: DirectoryContext): number {
+  return Math.min(...KEY_MESSAGES.map(({ prefix }) => effects.arrivingSince?.(prefix) ?? NEVER));
 }

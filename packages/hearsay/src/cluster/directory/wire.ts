@@ -110,20 +110,25 @@ const keys = list(text(MAX_DIRECTORY_KEY_BYTES), MAX_MEMBER_KEYS);
 const versions = list(record<RowVersion>({ member, version }), MAX_LISTED_MEMBERS);
 const ROW = { member, version, run: version, keys };
 
-export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
+/** The messages that carry keys, and can therefore be large. */
+export const KEY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
   channelMessage<Changes>(CHANNEL, 48, "changes", {
     id: count,
     reach: int(0, EVERY_ZONE - 1),
     changes: record<RowChanges>({ ...ROW, base: version, closed: keys }),
   }),
-  channelMessage<Ack>(CHANNEL, 49, "echo", { id: count, versions }),
-  channelMessage<Check>(CHANNEL, 50, "check", { sum: uint32() }),
-  channelMessage<Versions>(CHANNEL, 51, "versions", { versions, isAll: bool() }),
-  channelMessage<Want>(CHANNEL, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
   channelMessage<Rows>(CHANNEL, 53, "rows", {
     rows: list(record<DirectoryRow>(ROW), MAX_LISTED_MEMBERS),
     isLast: bool(),
   }),
+];
+
+export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
+  ...KEY_MESSAGES,
+  channelMessage<Ack>(CHANNEL, 49, "echo", { id: count, versions }),
+  channelMessage<Check>(CHANNEL, 50, "check", { sum: uint32() }),
+  channelMessage<Versions>(CHANNEL, 51, "versions", { versions, isAll: bool() }),
+  channelMessage<Want>(CHANNEL, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
 ];
 
 /** The context that the parts of the directory receive with each input. */

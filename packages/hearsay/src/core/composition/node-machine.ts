@@ -256,6 +256,11 @@ export class NodeMachine {
     return this.sessions.unflushed();
   }
 
+  /** Whether a session is delivering bulk data over a slow line. @internal */
+  isSendingSlowly(now: Instant, pauseMs: number): boolean {
+    return this.sessions.isSendingSlowly(now, pauseMs);
+  }
+
   /**
    * Handles one input, in this order:
    *

@@ -57,6 +57,8 @@ export interface MulticastDependencies<P, F, T> {
   ack(peer: PeerId, id: number, findings: readonly F[], context: T): void;
   /** Returns the findings to report for a member that has not responded. @default nothing */
   passedOver?(peer: PeerId, payload: P): readonly F[];
+  /** Whether a probed receiver is not silent while its session makes progress. @default false */
+  readonly waitsForProgress?: boolean;
 }
 
 /**
@@ -175,13 +177,23 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
       if (peer === undefined) return;
       const receiver = this.receivers.get(peer) as Receiver;
       if (receiver.isProbed) {
-        receiver.isSilent = true;
-        this.#withdraw(peer, receiver, context);
+        this.#onProbeLate(peer, receiver, context);
       } else {
         this.#probe(peer, receiver, context);
         this.timers.set(peer, later(context.now, this.#timing.probeMs));
       }
     }
+  }
+
+  /** On a slow line, the probe waits behind the multicast and other data. */
+  #onProbeLate(peer: PeerId, receiver: Receiver, context: T): void {
+    const { now, effects } = context;
+    const since = this.#dependencies.waitsForProgress ? effects.silentSince?.(peer) : undefined;
+    const silentAt =
+      since === undefined || since === NEVER ? now : later(since, this.#timing.probeMs);
+    if (silentAt > now) return this.timers.set(peer, silentAt);
+    receiver.isSilent = true;
+    this.#withdraw(peer, receiver, context);
   }
 
   /** Delegates a subtree to its first member that is not silent. */

@@ -97,7 +97,8 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
       { step: "flushPublications", close: RESPONSE_MS, leave: RESPONSE_MS },
       { step: "flushSessions", close: RESPONSE_MS },
       { step: "flushChannels", close: RESPONSE_MS },
-      { step: "flushWrites", close: RESPONSE_MS, leave: writes },
+      { step: "flushWrites", close: RESPONSE_MS },
+      { step: "flushWritesWhileSending", leave: writes },
     ],
   },
   // Flush again, because map updates can still commit until the node has left their rings.

@@ -3,7 +3,7 @@
  * limits.
  * @module
  */
-import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { MINUTE_MS, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { MapFlush } from "../../cluster/maps/api/maps.ts";
@@ -56,6 +56,13 @@ const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
  * counts as slow.
  */
 const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
+/**
+ * The longest total time by which a slow line extends `leave`. The data that makes progress may be
+ * the program's own traffic, while the awaited member is blocked.
+ */
+const MAX_EXTENSION_MS = MINUTE_MS;
+/** A hand-over sends no bulk data while the replicas compare their contents. */
+const HAND_OVER_PAUSE_MS = 5 * RESPONSE_MS;
 
 /**
  * The steps of one call of `close`, `leave` or `stop`. A step that returns no promise has finished
@@ -76,6 +83,7 @@ export class ShutdownSteps {
   #isSearching = false;
   #sessionsFlushed: Promise<unknown> | undefined;
   #earlyLeave: Promise<void> | undefined;
+  #extendedMs = 0;
 
   constructor(context: ShutdownContext, run: ShutdownRun) {
     this.#context = context;
@@ -172,7 +180,7 @@ export class ShutdownSteps {
 
   async flushPublications(limit: Limit): Promise<void> {
     const { topics } = this.#node.subsystems;
-    if (topics === undefined || (await this.#deadline.wait(topics.flush(), limit))) return;
+    if (topics === undefined || (await this.#waitForData(topics.flush(), limit))) return;
     this.#run.timedOut(topics.unconfirmed());
   }
 
@@ -204,6 +212,19 @@ export class ShutdownSteps {
     const hasTime = this.#deadline.stalledMs > stalledMs && this.#deadline.leftMs(limit) > 0;
     if (names.length > 0 && hasTime) return this.flushWrites(limit, flush);
     this.#run.timedOut(names);
+  }
+
+  /** Like `flushWrites`, but continues beyond the limit while data is crossing a slow line. */
+  async flushWritesWhileSending(limit: Limit): Promise<void> {
+    const { maps } = this.#node.subsystems;
+    if (maps === undefined) return;
+    // A hand-over that has timed out cannot be resumed, but a second call can shorten its timeout.
+    const unconfirmed = maps.flushAll(this.#deadline.leftMs(limit) + MAX_EXTENSION_MS, "await");
+    if (await this.#waitForData(unconfirmed, limit)) return this.#run.timedOut(await unconfirmed);
+    const names = await maps.flushAll(0, "await");
+    // Only the first call names the maps that failed early. It may still wait for a commit.
+    const isDone = await this.#deadline.wait(unconfirmed, limit);
+    this.#run.timedOut(isDone ? await unconfirmed : names);
   }
 
   /**
@@ -325,12 +346,34 @@ export class ShutdownSteps {
     return this.#node.running?.membership.livingPeers().some((one) => !one.isForming) === true;
   }
 
+  /** Returns more time for a wait of `leave`, if data is still crossing a slow line. */
+  #extend(): Limit | undefined {
+    const mayExtend = !this.#context.isClosing() && this.#run.method === "leave";
+    if (!mayExtend || this.#extendedMs >= MAX_EXTENSION_MS) return undefined;
+    const now = this.#context.clock.now();
+    const pauseMs = this.#extendedMs === 0 ? RESPONSE_MS : HAND_OVER_PAUSE_MS;
+    if (this.#node.running?.machine.isSendingSlowly(now, pauseMs) !== true) return undefined;
+    if (this.#extendedMs === 0 && !this.isLeaveKnown) this.#announceDrain();
+    this.#extendedMs += RESPONSE_MS;
+    return this.#deadline.limit("rings", RESPONSE_MS);
+  }
+
+  async #waitForData(sent: Promise<unknown>, first: Limit): Promise<boolean> {
+    for (let limit: Limit | undefined = first; limit !== undefined; limit = this.#extend()) {
+      if (await this.#deadline.wait(sent, limit)) return true;
+    }
+    return false;
+  }
+
+  /** Requests for this node's keys would otherwise wait until it has left the cluster. */
+  #announceDrain(): void {
+    this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
+  }
+
   async #leaveRingsEarly(): Promise<void> {
     this.giveUpKeys();
     await this.awaitHandlers(this.#deadline.limit("flush", ROUND_TRIP_MS));
-    // Announce that this node is draining, because requests for its keys would otherwise wait until
-    // it has left the cluster.
-    this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
+    this.#announceDrain();
     const groups = this.#node.subsystems.need("groups");
     if (this.#isSearching && !this.#hasFormedPeer) {
       const names = groups.withTicksInMemory.map((name) => JSON.stringify(name));
@@ -376,10 +419,7 @@ export class ShutdownSteps {
       // After `leave` the handlers may still respond, and their callers still wait.
       if (!this.#context.isClosing() && left.length > 0) return;
       for (const work of left) work.giveUp();
-      await this.#deadline.wait(
-        requests.drain(),
-        this.#deadline.limit("lastMessages", RESPONSE_MS),
-      );
+      await this.#waitForData(requests.drain(), this.#deadline.limit("lastMessages", RESPONSE_MS));
     } while (fresh().length > 0 && this.#deadline.leftMs(limit) > 0);
     this.#run.timedOut(
       fresh().map(({ name }) => name),

@@ -15,6 +15,8 @@ interface Scene {
   readonly isJoining?: boolean;
   readonly isStarted?: boolean;
   readonly memberCount?: number;
+  /** The time until which bulk data crosses a slow line. */
+  readonly sendsUntil?: number;
   /** A call that rejects. */
   readonly fails?: string;
 }
@@ -134,6 +136,7 @@ function play(
   const { call, note } = calls;
   const running = {
     serf: {},
+    machine: { isSendingSlowly: () => clock.now() < (scene.sendsUntil ?? 0) },
     membership: { memberCount, members: () => [], gone: () => [], livingPeers: () => [] },
     seeds: {
       findSuccessor: () => call("find successor").then(() => (isJoining ? ["a successor"] : [])),
@@ -170,6 +173,8 @@ function slow(calls: RegExp, ms: number): Scene {
 const SCENES: Record<string, Scene> = {
   "each call takes 10 ms": { takesMs },
   "each call takes a minute": slow(/./u, 60_000),
+  "data crosses a slow line for 5 s": { ...slow(/topics|maps/u, 5000), sendsUntil: 5000 },
+  "other data crosses a slow line forever": { ...slow(/maps/u, Infinity), sendsUntil: Infinity },
   "a job is slow": slow(/job/u, 3000),
   "the search for a successor is slow": slow(/successor/u, 2000),
   "the handlers are stuck": slow(/handler/u, Infinity),

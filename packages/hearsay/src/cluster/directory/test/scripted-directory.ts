@@ -1,6 +1,6 @@
 /** One `Directory` named "self". The test plays the tenants, the membership and the peers. */
 import { PeerTable } from "../../../core/composition/index.ts";
-import { channelBit, HAS_DIRECTORY, NO_CHANNELS } from "../../../core/kernel/index.ts";
+import { channelBit, HAS_DIRECTORY, NEVER, NO_CHANNELS } from "../../../core/kernel/index.ts";
 import { RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Address, ChannelSet, DirectoryInput, Instant } from "../../../core/kernel/index.ts";
 import type { NodeSignal, PeerId, SessionEnd, TenantInput } from "../../../core/kernel/index.ts";
@@ -17,6 +17,16 @@ export const FIRST = 100;
 
 class Effects extends RecordedEffects<DirectoryMessage> {
   signals: DirectoryInput[] = [];
+  /** What the sessions report about all peers. */
+  readonly line = { silentSince: NEVER, arrivingSince: NEVER };
+
+  silentSince(): Instant {
+    return this.line.silentSince;
+  }
+
+  arrivingSince(): Instant {
+    return this.line.arrivingSince;
+  }
 
   signalDirectory(input: DirectoryInput): void {
     this.signals.push(input);
@@ -52,6 +62,12 @@ export class ScriptedDirectory {
   /** The changes in the multicast of the latest step. */
   get changes(): RowChanges | undefined {
     return this.posts("changes")[0]?.changes;
+  }
+
+  /** Sets what the sessions report about all peers. */
+  line(times: { silentSince?: number; arrivingSince?: number }): this {
+    Object.assign(this.#recorded.line, times);
+    return this;
   }
 
   posts<T extends DirectoryMessage["type"]>(type: T): Post<T>[] {

@@ -422,3 +422,28 @@ describe("a node that leaves", () => {
     expect(node.request(1).posts).toMatchObject([{ type: "request" }]);
   });
 });
+
+describe("the flows of the session", () => {
+  const LARGE = { payload: new Uint8Array(8 << 10), isJson: false };
+  const flowOf = (node: ScriptedRequests) =>
+    node.effects.find((effect) => effect.type === "post")?.flow;
+
+  test("a large request leaves the flow of small requests, and its cancel follows it", () => {
+    const node = start();
+    const [small, large] = [flowOf(node.request(1)), flowOf(node.request(2, LARGE))];
+    expect(large).not.toBe(small);
+    expect(flowOf(node.command({ type: "cancel", id: 2 }).recalled("a", 2, true))).toBe(large);
+  });
+
+  test("large answers and each stream have flows of their own, and a stream ends in its flow", () => {
+    const node = start().requestedBy("a", 1).requestedBy("a", 2);
+    node.requestedBy("a", 3, STREAM).requestedBy("a", 4, STREAM);
+    const replies = [answer(1), { ...answer(2), ...LARGE }];
+    const parts = [3, 4].map((handling) => ({ ...part(200), handling }));
+    const flows = [...replies, ...parts].map((reply) => flowOf(node.command(reply)));
+    expect(new Set(flows).size).toBe(4);
+    expect(flowOf(node.command({ type: "end", handling: 3 }))).toBe(flows[2]);
+    const refusal = { code: "ERR_NO_HANDLER", words: "", hasRun: true } as const;
+    expect(flowOf(node.command({ type: "refuse", handling: 4, ...refusal }))).toBe(flows[3]);
+  });
+});

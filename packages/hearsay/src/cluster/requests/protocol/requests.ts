@@ -55,6 +55,7 @@ import type {
   RequestsCommand,
   RequestsEvent,
 } from "./events.ts";
+import { flowOfStream, flowOfValue } from "./flows.ts";
 import { KeyServers } from "./key-servers.ts";
 import { Partners, SELF } from "./partners.ts";
 import type { Effects } from "./partners.ts";
@@ -88,6 +89,7 @@ interface HandledRequest {
    * part.
    */
   capacityBytes: number;
+  hasParts: boolean;
 }
 
 type Reply = Extract<RequestsCommand, { type: "answer" | "part" | "end" | "refuse" }>;
@@ -272,9 +274,15 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   }
 
   /** Posts a message in the session with `peer`. With `SELF`, this node receives it at once. */
-  #send(peer: PeerId, message: RequestsMessage, now: Instant, effects: Effects): void {
+  #send(
+    peer: PeerId,
+    message: RequestsMessage,
+    now: Instant,
+    effects: Effects,
+    flow = MAIN_FLOW,
+  ): void {
     if (peer === SELF) this.#onMessage(SELF, message, now, effects);
-    else effects.post(peer, message);
+    else effects.post(peer, message, flow);
   }
 
   // The caller's side.
@@ -379,7 +387,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #onRecalled(attempt: number, wasSent: boolean, now: Instant, effects: Effects): void {
     const call = this.byAttempt.get(attempt);
     if (call === undefined) return;
-    if (wasSent) this.#send(call.peer, { type: "cancel", id: attempt }, now, effects);
+    const flow = flowOfValue(call.command.payload);
+    if (wasSent) this.#send(call.peer, { type: "cancel", id: attempt }, now, effects, flow);
     this.#endGivenUp(call, wasSent, effects);
   }
 
@@ -432,7 +441,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       trace,
     } as const;
     if (peer === SELF) this.#onMessage(SELF, message, now, effects);
-    else effects.post(peer, message, MAIN_FLOW, attempt);
+    else effects.post(peer, message, flowOfValue(payload), attempt);
   }
 
   /** Returns the reason why a request cannot be sent, or `undefined` if it can be. */
@@ -539,7 +548,14 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     }
     if (this.handledByPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
     const handling = ++this.handlings;
-    const row = { handling, peer, id, handler, capacityBytes: STREAM_WINDOW_BYTES };
+    const row = {
+      handling,
+      peer,
+      id,
+      handler,
+      capacityBytes: STREAM_WINDOW_BYTES,
+      hasParts: false,
+    };
     const ofPeer = this.handledByPeer.get(peer) ?? new IdTable<HandledRequest>();
     ofPeer.set(id, row);
     this.handledByPeer.set(peer, ofPeer);
@@ -579,7 +595,10 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const { handling, peer } = row;
     const message = this.#messageOf(reply, row);
     if (message.type !== "part") this.#endHandling(row, effects);
-    this.#send(peer, message, now, effects);
+    else row.hasParts = true;
+    const payload = message.type === "answer" ? message.payload : undefined;
+    const flow = row.hasParts ? flowOfStream(row.id) : flowOfValue(payload);
+    this.#send(peer, message, now, effects, flow);
     if (message.type !== "part") return;
     row.capacityBytes -= windowBytesOf(message);
     if (row.capacityBytes > 0) notify({ type: "requestPartWanted", handling }, effects);

@@ -305,6 +305,13 @@ describe("a slow line", () => {
     expect(node.run(1000).timesOf(PING)).toEqual([900 + 1000]);
   });
 
+  test("reports a broken link only after 15 s of silence, if bulk data was slow", () => {
+    const node = withRelays(connected()).post(1e6, { tenant: 1 }).run(900).ack(3).run(3000);
+    for (let i = 0; i < 20; i++)
+      node.from("b", "pong", { via: "r1", count: 3, received: 3 }).run(1000);
+    expect(node.timesOf("linkBroken b r1")).toEqual([900 + 15_000 + 2000]);
+  });
+
   test("does not follow late data back to a relay that it has just left", () => {
     const node = relayed().from("b", "pong", { received: 2 }).run(999);
     node.from("b", "data", { via: "r1", count: 0, pieces: [piece("x")] });

@@ -26,8 +26,8 @@ test.each([[[1]], [[2]], [[5]], [[4, 2]], [[3, 1, 5]], [[5, 4, 3, 2, 1]]])(
   "recalling %j keeps the order of the other messages",
   (recalled) => {
     const queue = queueOf(5);
-    for (const ticket of recalled) expect(queue.recall(0, MAIN_FLOW, ticket)?.ticket).toBe(ticket);
-    for (const ticket of recalled) expect(queue.recall(0, MAIN_FLOW, ticket)).toBeUndefined();
+    for (const ticket of recalled) expect(queue.recall(0, ticket)?.ticket).toBe(ticket);
+    for (const ticket of recalled) expect(queue.recall(0, ticket)).toBeUndefined();
     expect(drain(queue)).toEqual([1, 2, 3, 4, 5].filter((ticket) => !recalled.includes(ticket)));
   },
 );
@@ -80,15 +80,15 @@ test("a message cannot be recalled once a piece of it is sent", () => {
   const queue = new SendQueue();
   post(queue, MAIN_FLOW, "aabb", 0, 1);
   queue.take(TINY_FRAME, 0);
-  expect([queue.recall(0, MAIN_FLOW, 1), piecesOf(queue)]).toEqual([undefined, ["bb"]]);
+  expect([queue.recall(0, 1), piecesOf(queue)]).toEqual([undefined, ["bb"]]);
 });
 
 test("many small messages share one turn", () => {
   const queue = new SendQueue();
   queue.post(0, 2, 0, new Uint8Array(1e6));
-  for (let i = 0; i < 50; i++) post(queue, 1, "a");
+  for (let i = 0; i < 48; i++) post(queue, 1, "a");
   const flows = sendAll(queue, 0).map(({ flow }) => flow);
-  expect(flows.filter((flow) => flow !== 0).slice(0, 52)).toEqual([2, ...Array(50).fill(1), 2]);
+  expect(flows.filter((flow) => flow !== 0).slice(0, 50)).toEqual([2, ...Array(48).fill(1), 2]);
 });
 
 function sendAll(queue: SendQueue, now: number): SentPiece[] {
@@ -113,7 +113,7 @@ test("the window follows the acknowledgements, except those of retransmitted pie
   expect(secondWindow(4)).toBeGreaterThanOrEqual(1024);
   expect(secondWindow(3000)).toBeLessThan(32);
   const resend = (queue: SendQueue) => (queue.rewind(), sendAll(queue, 0));
-  expect(secondWindow(3000, resend)).toBe(49);
+  expect(secondWindow(3000, resend)).toBe(25);
 });
 
 test("an acknowledgement skips a retransmission, and one for unsent pieces is ignored", () => {

@@ -227,7 +227,8 @@ describe("sending", () => {
 
   test("an acknowledgement opens a full window", () => {
     const node = connected().post(2 * MIB, { tenant: 1 });
-    expect(node.take()).toEqual([1, 3, 5, 7].map((n) => `data ${n} [12288 bytes, ] to b`));
+    // The quick acknowledgement of the first flush has already opened the window a little.
+    expect(node.take()).toEqual([1, 3, 5, 7].map((n) => `data ${n} [9600 bytes, ] to b`));
     expect(node.ack(3).take()).toHaveLength(16);
   });
 
