@@ -6,11 +6,14 @@ import type { AntiEntropyParts } from "./parts.ts";
 
 test("an asker whose id was released gets no answer, and the other askers do", () => {
   const known = new Set([1, 2] as PeerId[]);
-  const answers = new HandOverAnswers({
-    peers: { has: (peer: PeerId) => known.has(peer), nameOf: String },
-    stores: new Map(),
-    replicas: { named: () => undefined, of: () => [] },
-  } as unknown as AntiEntropyParts);
+  const answers = new HandOverAnswers(
+    {
+      peers: { has: (peer: PeerId) => known.has(peer), nameOf: String },
+      stores: new Map(),
+      replicas: { named: () => undefined, of: () => [] },
+    } as unknown as AntiEntropyParts,
+    { awaitsRows: () => false } as never,
+  );
   const answered: PeerId[] = [];
   const effects = { notify: () => {}, post: (peer: PeerId) => answered.push(peer) };
   const context = { now: 0, effects } as unknown as InputContext;

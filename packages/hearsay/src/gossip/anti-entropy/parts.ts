@@ -6,6 +6,7 @@
 import type { PeerId, Peers, PeerSampler } from "../../core/kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { HostedStores } from "./hosted-stores.ts";
+import type { Inflow } from "./inflow.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { ListedReplicas, LostReplicas } from "./replicas.ts";
@@ -31,6 +32,7 @@ export interface AntiEntropyParts {
   readonly neighbours?: Neighbours | undefined;
   readonly stores: HostedStores;
   readonly throttled: ThrottledSender;
+  readonly inflow: Inflow;
   /** All members, except suspects, with which this node can exchange data. */
   members(): PeerId[];
   turn(store: string, context: InputContext): StoreTurn;

@@ -89,6 +89,8 @@ export interface RangeReply {
   readonly gives: boolean;
   /** The number of items that the message contained. */
   readonly brought: number;
+  /** Whether the answer requests anything from the peer. @internal */
+  readonly isOpen: boolean;
   /** See `RangeAnswer.share`. @internal */
   readonly share: number;
 }
@@ -179,7 +181,8 @@ export class RangeComparison<E> {
     const answer = this.#answerBacklog(backlog, turn);
     const payload = answer.isEmpty && backlog.isEmpty ? undefined : this.#write(answer, true);
     const isComplete = answer.wants && !answer.isOpen && backlog.isEmpty;
-    return { payload: payload, isComplete, gives: answer.gives, brought, share: answer.share };
+    const { gives, isOpen, share } = answer;
+    return { payload, isComplete, gives, brought, isOpen, share };
   }
 
   /**
@@ -252,8 +255,8 @@ export class RangeComparison<E> {
     if (ships) this.#shipOrWait([...shipped, ...received.rest], received, answer);
     const payload = answer.isEmpty ? undefined : this.#write(answer, isCompact);
     const isComplete = answer.wants && !answer.isOpen;
-    const { gives, share } = answer;
-    return { payload, isComplete, gives, brought: received.entries.length, share };
+    const { gives, isOpen, share } = answer;
+    return { payload, isComplete, gives, brought: received.entries.length, isOpen, share };
   }
 
   #questionsOf({ ask, have, sums }: RangeMessage<E>): RangeQuestion[] {

@@ -432,3 +432,18 @@ describe("with hundreds of searches", () => {
     expect(repeats(5000)).toBeGreaterThanOrEqual(300);
   });
 });
+
+describe("a slow line", () => {
+  test("a comparison gets three round trips before the next attempt", () => {
+    const node = searching([1]).run(500).answer(1, "complete").skip();
+    expect(node.run(1499).take()).toEqual([]);
+    expect(node.run(1).take("ask")).toHaveLength(1);
+  });
+
+  test("while data queues, a search compares in a session, and repeats nothing for a minute", () => {
+    const node = searching([1]).set({ isQueueing: true });
+    expect(node.answer(1, "complete").take("compare")).toEqual(["compare 1 in session"]);
+    expect(node.run(59_000).take()).toEqual([]);
+    expect(node.run(1000).take("ask")).toEqual(["ask 1"]);
+  });
+});

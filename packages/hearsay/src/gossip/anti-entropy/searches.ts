@@ -28,8 +28,10 @@ import {
   later,
   LazyMap,
   LazySet,
+  MINUTE_MS,
   NO_PEER,
   RESPONSE_MS,
+  SilenceTimer,
 } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import { Backlog } from "./backlog.ts";
@@ -86,8 +88,15 @@ interface SearchState {
   hasLost: boolean;
   /** Whether a member has answered while it was reading its snapshot. */
   hasMetSnapshot: boolean;
-  /** Whether a comparison has begun in this attempt. */
-  hasCompared: boolean;
+  /** How the comparison of this attempt was begun, if there is one. */
+  comparison: "none" | "datagram" | "session";
+  /** The number of comparisons that the search has begun. */
+  comparisons: number;
+  /** The time of the first request since the latest response. */
+  askedAt: Instant | undefined;
+  /** When the comparison of this attempt began or last advanced. */
+  progressAt: Instant;
+  readonly silence: SilenceTimer;
   /**
    * The observations in the order in which they were made. `suspectedIncompleteness` derives the reported
    * reason from them.
@@ -128,6 +137,8 @@ interface SearchState {
  * of them.
  */
 const TRY_MS = { first: 200, longest: RESPONSE_MS } as const;
+/** The longest time for which progress, or the data of other stores, prolongs an attempt. */
+const LONGEST_TRY_MS = MINUTE_MS;
 /**
  * In every third attempt, a node asks its parent again, and uses sessions instead of datagrams. It
  * also does so in each attempt while a stream is stalled. Sessions can route around a broken link
@@ -194,6 +205,20 @@ export class Searches {
 
   has(store: string): boolean {
     return this.states.has(store);
+  }
+
+  /** Whether the rows that the search has requested are probably queueing on the way here. */
+  awaitsRows(store: string, context: InputContext): boolean {
+    const state = this.states.get(store);
+    if (state === undefined || state.comparison === "none") return false;
+    return context.now - state.triedAt < LONGEST_TRY_MS && this.#parts.inflow.isQueueing(context);
+  }
+
+  /** Whether the search chooses its source itself, so that a peer's comparison would repeat rows. */
+  choosesSource(store: string): boolean {
+    const state = this.states.get(store);
+    if (state === undefined || !this.#parts.replicas.hasDirectory) return false;
+    return state.comparison !== "none" || state.tries <= THOROUGH_EVERY;
   }
 
   /** Whether the store does not know yet which replica has the contents. */
@@ -279,14 +304,22 @@ export class Searches {
    * Ends the search if the store is no longer searching, because of a comparison or the
    * application. Otherwise checks whether the search can be concluded.
    */
-  review(store: string, context: InputContext, source: PeerId = NO_PEER): void {
+  review(store: string, context: InputContext): void {
     const state = this.states.get(store);
     const search = this.#searchOf(store);
     if (state === undefined || search === undefined) return;
-    if (source !== NO_PEER) this.backlog.onAnswer(source, context.now);
     if (search.isActive() && !this.#isInherited(state))
       return this.#conclude(state, search, context);
     this.#end(state, state.sourceIncompleteness, context);
+  }
+
+  /** Called after each message of a comparison. `poster` is its sender, if it used a session. */
+  onCompared(store: string, poster: PeerId, context: InputContext): void {
+    const state = this.states.get(store);
+    if (state === undefined) return;
+    if (poster !== NO_PEER) this.backlog.onAnswer(poster, context.now);
+    if (state.comparison !== "none") noteProgress(state, state.progressAt, context.now);
+    this.review(store, context);
   }
 
   /** Checks whether a loading store has merged the last part of its snapshot. */
@@ -334,16 +367,22 @@ export class Searches {
     const sharesIncompleteness = state.evidence.size > 0 || hasWaited;
     state.answers.set(peer, answer);
     state.unanswered.delete(peer);
+    const { askedAt = context.now } = state;
+    state.askedAt = undefined;
     state.hasMetSnapshot ||= isOpeningSnapshot(state, peer);
     if (answer.state === "complete") {
       state.mostRows = Math.max(state.mostRows, answer.rows);
       state.queue = [];
       state.awaited?.add(peer);
-      if (state.hasCompared && !isPosted) return;
-      state.hasCompared = true;
+      if (!mayCompare(state, isPosted)) return;
+      // A full line drops datagrams.
+      const usesSession = isPosted || this.#parts.inflow.isQueueing(context);
+      state.comparison = usesSession ? "session" : "datagram";
+      state.comparisons++;
+      noteProgress(state, askedAt, context.now);
       if (sharesIncompleteness) state.sourceIncompleteness = inherited(gap);
       search.expect(rows);
-      return this.#parts.compare([store], peer, context, isPosted);
+      return this.#parts.compare([store], peer, context, usesSession);
     }
     const next = state.queue.pop();
     if (next !== undefined) this.#ask(state, next, false, context);
@@ -404,10 +443,19 @@ export class Searches {
   timeout(context: InputContext): void {
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
       const state = this.states.get(store) as SearchState;
-      if (this.#isQueued(state, context.now))
-        this.due.set(store, later(context.now, TRY_MS.longest));
+      const waitMs = this.#waitMs(state, context);
+      if (waitMs > 0) this.due.set(store, later(context.now, waitMs));
       else this.#try(state, context);
     }
+  }
+
+  /** Returns how much longer the current attempt may take, because its answer may be on its way. */
+  #waitMs(state: SearchState, context: InputContext): number {
+    const { now } = context;
+    if (this.#isQueued(state, now)) return TRY_MS.longest;
+    if (this.awaitsRows(state.store, context)) return TRY_MS.first;
+    if (state.comparison === "none" || now - state.triedAt >= LONGEST_TRY_MS) return 0;
+    return Math.min(state.progressAt + state.silence.limitMs(0) - now, TRY_MS.first);
   }
 
   /** Whether the search waits for a member that is still busy with this node's other searches. */
@@ -441,7 +489,7 @@ export class Searches {
     const waitMs = Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest);
     this.due.set(store, later(now, Math.max(waitMs, Math.min(this.size, TRY_MS.longest))));
     state.triedAt = now;
-    state.hasCompared = false;
+    state.comparison = "none";
     if (!search.isActive() || this.#isInherited(state)) return this.review(store, context);
     // A spare that was opened for a hand-over gets its contents from that hand-over's pull.
     const isSpare = this.#parts.stores.find(store).store.isSpare === true;
@@ -522,6 +570,7 @@ export class Searches {
       isChosen: false,
       gap: "",
     };
+    state.askedAt ??= context.now;
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
     const isOneOfMany = this.size > MANY.searches && this.#parts.replicas.hasAtMost(MANY.members);
     this.#send(peer, request, context, isPosted || isOneOfMany);
@@ -657,6 +706,21 @@ export class Searches {
 
 const CLOSED = { type: "syncResponse", state: "closed", rows: 0, gap: "" } as const;
 
+/**
+ * An attempt begins one comparison. A response in a session begins a second one, because only a
+ * session can route around a broken link. On a slow path, the first comparison must fail before.
+ */
+function mayCompare({ comparison, comparisons, silence }: SearchState, isPosted: boolean): boolean {
+  if (comparison !== "datagram") return comparison === "none";
+  return isPosted && (comparisons > 1 || silence.limitMs(0) < TRY_MS.first);
+}
+
+/** A pause of more than `RESPONSE_MS` is no round trip, but includes a loss or a partition. */
+function noteProgress(state: SearchState, since: Instant, now: Instant): void {
+  state.silence.onProgress(Math.min(now - since, RESPONSE_MS));
+  state.progressAt = now;
+}
+
 /** Whether the latest answer of a member says that it has no complete copy. */
 function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): boolean {
   const answer = answers.get(peer)?.state;
@@ -694,6 +758,7 @@ function inherited(gap: string): IncompleteReason | undefined {
  */
 function askAgain(state: SearchState): void {
   [state.awaited, state.queue] = [undefined, []];
+  state.comparison = "none";
   state.answers.clear();
 }
 
@@ -731,7 +796,11 @@ function newSearchState(store: string): SearchState {
     triedAt: 0 as Instant,
     hasLost: false,
     hasMetSnapshot: false,
-    hasCompared: false,
+    comparison: "none",
+    comparisons: 0,
+    askedAt: undefined,
+    progressAt: 0 as Instant,
+    silence: new SilenceTimer(),
     evidence: new Set(),
     sourceIncompleteness: undefined,
     chosen: NO_PEER,

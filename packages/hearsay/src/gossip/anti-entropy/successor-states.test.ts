@@ -27,14 +27,18 @@ test.for([
     store: { copies: { isEnding: facts.includes("closing") } },
     comparison: { succession, search, summary: { isDue: is("due") } },
   };
-  const answers = new HandOverAnswers({
-    peers: { has: () => true, nameOf: String },
-    stores: { get: () => row, find: () => row },
-    replicas: { named() {} },
-    throttled: { sendParts() {} },
-    turn() {},
-    compare: note("compare"),
-  } as never);
+  const answers = new HandOverAnswers(
+    {
+      peers: { has: () => true, nameOf: String },
+      stores: { get: () => row, find: () => row },
+      replicas: { named() {} },
+      throttled: { sendParts() {} },
+      turn() {},
+      inflow: { expect() {} },
+      compare: note("compare"),
+    } as never,
+    { awaitsRows: () => false } as never,
+  );
   const post = (_: PeerId, { state }: { state: string }) => log.push(state);
   const context = { now: 0, effects: { post } } as never;
   answers.onHandOver(

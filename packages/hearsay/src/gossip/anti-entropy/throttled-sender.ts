@@ -12,7 +12,8 @@
  *     accepted                                                           has no answer
  *
  * A node opens no second stream for the same store and peer while the first is in use, because both
- * would carry the same data and delay each other.
+ * would carry the same data and delay each other. With many stores, most comparisons use the
+ * session, because dozens of connections would overrun a slow line and starve each other.
  *
  * Many messages can arrive on a connection at once. One input handles only a limited number of them
  * (a _step_), so that the host can run other work. The next step follows when a stream is writable,
@@ -78,10 +79,14 @@ interface Stream {
   readonly to: Address | undefined;
   /** The number of messages that have been read from the stream. */
   messages: number;
+  /** When the latest chunk arrived. */
+  chunkAt: number;
 }
 
 /** Comparisons have their own flow in a session, so that large messages do not delay changes. */
 const COMPARISON_FLOW = 2;
+/** The number of streams to one peer beyond which a large comparison moves to the session. */
+const STREAMS_PER_PEER = 2;
 /** The bytes that a frame adds to its message. */
 const FRAME_BYTES = 4;
 /**
@@ -252,6 +257,7 @@ export class ThrottledSender {
     const stream = this.streams.get(exchange);
     if (stream === undefined || (type === "writable" && !stream.isWaiting)) return;
     stream.hasEnded ||= type === "ended";
+    if (type === "chunk") stream.chunkAt = now;
     if (type === "failed") this.#forget(exchange);
     else this.#read(exchange, stream, type === "chunk" ? input.bytes : NO_BYTES, context);
     if (stream.store === undefined) return;
@@ -260,6 +266,14 @@ export class ThrottledSender {
     const continues = this.streams.has(exchange) && stream.messages > 0 && !stream.isFinished;
     const isOpen = this.#hasStream(stream.store);
     this.#handler.streamed(stream.store, isOpen, type === "chunk" && continues, now);
+  }
+
+  /** When a chunk last arrived on a stream that is in the middle of a message. */
+  get arrivingAt(): number {
+    let at = -Infinity;
+    for (const { reader, isWaiting, chunkAt } of this.streams.values())
+      if (reader.available > 0 && !isWaiting) at = Math.max(at, chunkAt);
+    return at;
   }
 
   /** Whether a stream that this node dialed to the peer for this store is still in use. */
@@ -322,12 +336,17 @@ export class ThrottledSender {
   #dial(peer: PeerId, message: ComparisonMessage, effects: Effects): boolean {
     const store = message.parts[0]?.store;
     const isInFlight = store !== undefined && this.isComparing(store, peer);
+    const to = this.#peers.addressOf(peer);
+    const toPeer = [...this.streams.values()].filter((one) => one.to === to && !one.isFinished);
+    if (!isInFlight && toPeer.length >= STREAMS_PER_PEER) {
+      effects.post(peer, message, COMPARISON_FLOW);
+      return true;
+    }
     if (isInFlight || this.open.dialed >= this.#config.maxStreams) {
       effects.drop(isInFlight ? "talkUnderWay" : "tooManyTalks");
       return false;
     }
     const id = ++this.lastDialed as ExchangeId;
-    const to = this.#peers.addressOf(peer);
     this.#remember(id, store, to);
     effects.dial(id, to);
     effects.write(id, streamFrame(message));
@@ -396,7 +415,7 @@ export class ThrottledSender {
   #remember(id: ExchangeId, store?: string, to?: Address): void {
     const reader = new StreamReader(MAX_IN_FLIGHT_BYTES + 2 * this.#maxFrame + MAX_CHUNK_BYTES);
     const state = { isFinished: false, hasEnded: false, isWaiting: false };
-    this.streams.set(id, { reader, store, to, messages: 0, ...state });
+    this.streams.set(id, { reader, store, to, messages: 0, chunkAt: -Infinity, ...state });
     this.open[id > 0 ? "dialed" : "accepted"]++;
   }
 

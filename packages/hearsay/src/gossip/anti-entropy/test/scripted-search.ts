@@ -27,6 +27,7 @@ export class ScriptedSearch {
   isFull = false;
   isReceiving = false;
   isStalled = false;
+  isQueueing = false;
   hasInherited = false;
   isSpare = false;
   /** Whether a closing replica is handing the store over to the node. */
@@ -84,6 +85,7 @@ export class ScriptedSearch {
         isSettled: () => this.isSettled,
       },
       lost: this.lost,
+      inflow: { isQueueing: () => this.isQueueing },
       unlisted: { sample: () => [...this.unlisted] },
       stores: { get: row, find: row },
       isOffered: () => this.isOffered,

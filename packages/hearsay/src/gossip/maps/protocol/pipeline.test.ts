@@ -165,3 +165,26 @@ test.each(KINDS.filter(({ label }) => label !== "counter"))(
     }
   },
 );
+
+test.each([
+  [200, 200],
+  [2000, 48],
+])("of %d rows of 1 KB, the first flight has about %d, in small parts", (keys, rows) => {
+  const { scene, source, copy, connection } = firstCopy(keys, 1000);
+  connection.run(1);
+  const turn = { ...scene.turn, maxRows: 256, maxBytes: 256 << 10 };
+  const parts = source.comparison.answerOrdered(connection.queues[1].shift()!, turn, 2)!;
+  for (const part of parts) copy.comparison.answerOrdered(part, turn, 2);
+  expect(Math.max(...parts.map(({ length }) => length))).toBeLessThan(17_000);
+  expect(copy.store.size / rows).toBeCloseTo(1, 0);
+});
+
+test("a source answers no second comparison of a peer, until that peer is silent", () => {
+  const { scene, source, copy, connection } = firstCopy();
+  connection.run(2);
+  const isAnswered = () =>
+    source.comparison.answer(copy.comparison.begin(scene.turn), scene.turn) !== undefined;
+  expect(isAnswered()).toBe(false);
+  scene.now += 1500;
+  expect(isAnswered()).toBe(true);
+});

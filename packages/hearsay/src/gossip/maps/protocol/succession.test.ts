@@ -197,9 +197,10 @@ describe("a successor", () => {
     expect(states()).toEqual(["comparing", "full"]);
   });
 
-  test("repeats its pull every 500 ms, and gives up after two minutes", () => {
+  test("repeats an unanswered pull after 1.5, 3 and 6 s, and gives up after two minutes", () => {
     const { node, states } = askedBy(new ScriptedReplica([], [1]).open(), "a");
-    expect([node.run(1000).receivers("comparison"), states()]).toEqual([[1, 1, 1], ["comparing"]]);
+    const pulls = [1499, 1, 2999, 1, 5999, 1].map((ms) => node.run(ms).take("comparison").length);
+    expect([pulls, states()]).toEqual([[1, 1, 0, 1, 0, 1], ["comparing"]]);
     node.scene.now = 120_001;
     node.run(0).take("comparison");
     expect([states(), node.run(1000).sent("comparison")]).toEqual([["refused"], []]);

@@ -57,3 +57,21 @@ test("the latest 64 pipelines are kept for a minute, each for one message of its
   transfer.prune(at(60_010));
   expect([take(10), take(11)]).toEqual([undefined, 11]);
 });
+
+test("a source is silent after three of its recent pauses", () => {
+  const transfer = fromBob();
+  transfer.goesOn("bob", 5, at(1000));
+  expect([transfer.isInFlight(at(3999)), transfer.isInFlight(at(4000))]).toEqual([true, false]);
+});
+
+test.for([
+  [10, false],
+  [600, true],
+] as const)("with a round trip of %i ms, a request excludes other peers: %s", ([ms, excludes]) => {
+  const transfer = new Transfer();
+  transfer.asked(undefined, 0, at(0));
+  transfer.onMessage("bob", 1, at(ms));
+  transfer.asked("bob", 2, at(ms));
+  const contested = (trips: number) => transfer.onMessage("cee", 0, at(ms + trips * ms));
+  expect([contested(2), contested(3)]).toEqual([excludes, false]);
+});
