@@ -334,8 +334,9 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * Leaves the cluster gracefully, so that other nodes emit `leave` instead of `fail`. Resolves
    * when the leave has been gossiped and the running request handlers have answered, or after a
-   * timeout. The result is `false` if no other member received the announcement. The sockets stay
-   * open until you call `stop`.
+   * timeout. While its last writes, messages or answers are crossing a slow line, the node waits up
+   * to a minute longer. The result is `false` if no other member received the announcement. The
+   * sockets stay open until you call `stop`.
    * @param options a `signal` cancels the wait, but the node still leaves
    */
   leave(options: AbortOptions = {}): Promise<boolean> {
