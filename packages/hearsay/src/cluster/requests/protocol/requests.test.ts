@@ -439,7 +439,7 @@ describe("the flows of the session", () => {
     const node = start().requestedBy("a", 1).requestedBy("a", 2);
     node.requestedBy("a", 3, STREAM).requestedBy("a", 4, STREAM);
     const replies = [answer(1), { ...answer(2), ...LARGE }];
-    const parts = [3, 4].map((handling) => ({ ...part(200), handling }));
+    const parts = [3, 4].map((handling) => Object.assign(part(200), { handling }));
     const flows = [...replies, ...parts].map((reply) => flowOf(node.command(reply)));
     expect(new Set(flows).size).toBe(4);
     expect(flowOf(node.command({ type: "end", handling: 3 }))).toBe(flows[2]);

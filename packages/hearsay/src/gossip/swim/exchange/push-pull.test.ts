@@ -225,7 +225,7 @@ describe("whoever dials", () => {
   test("gets more time for each 8 KiB of a state, but not for single bytes", () => {
     const limits = { ...tiny, maxStateRows: 1000, maxStateBytes: 1 << 20 };
     const { open, tell, pushPull } = pushPullOf({ limits });
-    const state = Uint8Array.from(stateOf("b", 1000).flatMap((piece) => [...piece]));
+    const state = Uint8Array.from(stateOf("b", 1000).flatMap((piece) => Array.from(piece)));
     const arrive = (from: number, to: number, ms: number) => {
       tell({ type: "chunk", exchange: exchange(1), bytes: state.subarray(from, to) }, ms);
       return pushPull.deadline;
