@@ -209,9 +209,12 @@ export class PacedLink {
         this.#noteSending(now);
         this.#mark(context);
       }
-      const next = isMetered && meter.isFull ? undefined : this.queue.first;
+      const next = this.queue.first;
       if (next === undefined) return;
       const [message, bytes] = next;
+      // The comparison of a single map has its own window, and a second would cost a round trip.
+      const isPaced = message.type === "comparison" && this.ends.size <= 1;
+      if (isMetered && meter.isFull && !isPaced) return;
       // Announce a long message, because no mark can report on the link while it is in flight.
       if (isMetered && !meter.isAwaiting && bytes > 2 * meter.window.partBytes) this.#mark(context);
       this.queue.shift();

@@ -31,6 +31,11 @@ test("a burst waits for acknowledgements, and a late one shrinks the window", ()
   expect(node.pause(100).flow("a").linkFree("a").sent("news", "a").length).toBeGreaterThan(10);
 });
 
+test("a full window does not delay the comparison of the only map in flight", () => {
+  const node = write(linked(), 12).clear();
+  expect(node.compare(node.replica("a", "k")).take("comparison")).toEqual(["a: comparison"]);
+});
+
 test("a flood uses a link outside the tree only up to a part of the window", () => {
   expect(write(linked(), 8).sent("news", "c")).toHaveLength(3);
   expect(write(linked(), 1, 20_000).take("news")).toEqual(["a: news", "b: news"]);
