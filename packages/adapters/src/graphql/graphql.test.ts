@@ -136,6 +136,20 @@ test("a slow reader gets the events before its limit, then an error, and holds u
   });
 });
 
+test("a slow client never slows the publisher", async () => {
+  await withThreeNodes(async ([a, b], cluster) => {
+    troublesOf(b);
+    const [one, two] = [createPubSub(a), createPubSub(b)];
+    void two.asyncIterator("n").next();
+    let calls = 0;
+    await two.subscribe("n", () => cluster.sleep(1000 * ++calls));
+    const began = cluster.now();
+    for (let i = 0; i < 24; i++) await one.publish("n", "x".repeat(500_000));
+    await cluster.until(() => calls === 24);
+    expect(cluster.now() - began).toBeLessThan(1000);
+  });
+});
+
 test("after a cut, events come late; those that no log has end the subscription with an error", async () => {
   await inVirtualTime(async (cluster) => {
     const [a, b] = await cluster.form(["a", "b"], { topics: { repair: { maxCount: 16 } } });

@@ -36,6 +36,7 @@ export type TopicNode = Pick<HearsayNode, "topic" | "topics" | "overlay">;
 export const MAX_PUBLICATION_BYTES = 1_048_064;
 /**
  * The number of messages buffered for a slow reader of one stream. The value matches `EVENT_RING`.
+ * Publishers do not wait for a stream, however slow its client is.
  */
 const MESSAGE_BUFFER = 1024;
 

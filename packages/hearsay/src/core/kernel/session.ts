@@ -24,6 +24,11 @@ export interface SessionUse {
    */
   readonly fullBytes: number;
   /**
+   * Whether the threshold is lower on a slow path, where it is two of the session's windows.
+   * @internal
+   */
+  readonly followsWindow?: boolean;
+  /**
    * The maximum number of links that the node dials for the sessions of all tenants. Beyond this
    * limit, peers take turns.
    * @default 512

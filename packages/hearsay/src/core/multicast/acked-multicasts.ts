@@ -48,6 +48,8 @@ interface MulticastContext {
  */
 export interface MulticastDependencies<P, F, T> {
   treeOf(payload: P): MulticastTree;
+  /** Returns whether a receiver is still reading a backlog, and so is not silent. @default false */
+  isBusy?(peer: PeerId, context: T): boolean;
   /** Posts a multicast. An `id` of 0 means that no acknowledgement is wanted. */
   send(peer: PeerId, id: number, reach: number, payload: P, context: T): void;
   /**
@@ -175,6 +177,10 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     for (;;) {
       const peer = this.timers.takeDue(context.now);
       if (peer === undefined) return;
+      if (this.receivers.get(peer)?.isProbed && this.#dependencies.isBusy?.(peer, context)) {
+        this.timers.set(peer, later(context.now, this.#timing.probeAfterMs));
+        continue;
+      }
       const receiver = this.receivers.get(peer) as Receiver;
       if (receiver.isProbed) {
         this.#onProbeLate(peer, receiver, context);

@@ -7,13 +7,23 @@ const MESSAGES = 1500;
 const LOG = { repair: { maxCount: 200 } };
 
 const SHAPES = [
-  ["few subscribers", 4, 1],
-  ["a tree", 20, 1],
-  ["zones", 9, 3],
+  ["few subscribers", 4, 1, "slowest"],
+  ["a tree", 20, 1, "slowest"],
+  ["zones", 9, 3, "slowest"],
+  ["zones with the pace fastest", 9, 3, "fastest"],
 ] as const;
 
+/** The default pace adds the 5 s for which a paused direct receiver still counts as responsive. */
+const LONGEST_MS = { slowest: 8000, fastest: 3000 };
+
 /** Pauses each subscriber in turn, `together` at a time, during a burst of many times the log. */
-async function play(seed: number, size: number, zones: number, together: number) {
+async function play(
+  seed: number,
+  size: number,
+  zones: number,
+  together: number,
+  pace: keyof typeof LONGEST_MS,
+) {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
   await cluster.run(async () => {
     const names = Array.from({ length: size }, (_, i) => `n${seed}-${i}`);
@@ -28,7 +38,7 @@ async function play(seed: number, size: number, zones: number, together: number)
       return counts;
     });
     await Promise.all(nodes.map((node) => node.topic("t").ready()));
-    const topic = publisher!.topic("t");
+    const topic = publisher!.topic("t", { pace });
     await topic.publish(0);
     await cluster.sleep("6s");
     for (const first of subscribers.keys()) {
@@ -40,7 +50,7 @@ async function play(seed: number, size: number, zones: number, together: number)
         await topic.publish("x".repeat(100));
         if (i % 50 === 0) await cluster.sleep(1);
       }
-      expect(cluster.now() - began).toBeLessThan(3000);
+      expect(cluster.now() - began).toBeLessThan(LONGEST_MS[pace]);
       const healthy = subscribers.filter((one) => !paused.includes(one));
       await cluster.until(() => healthy.every(({ got, missed }) => got + missed === MESSAGES));
       for (const { node } of paused) cluster.resume(node);
@@ -53,8 +63,8 @@ async function play(seed: number, size: number, zones: number, together: number)
 
 test.each(SHAPES)(
   "a paused subscriber costs the others no message: %s",
-  async (_, size, zones) => {
-    for (const seed of seeds(1, 4)) await play(seed, size, zones, 1 + (seed % 2));
+  async (_, size, zones, pace) => {
+    for (const seed of seeds(1, 4)) await play(seed, size, zones, 1 + (seed % 2), pace);
   },
   600_000,
 );

@@ -87,7 +87,7 @@ export class EagerPush {
     const feeds = this.branchesOf(stream).map(({ peer, reach }) => {
       const known = feedOf(stream, peer);
       if (known?.isTree === true && known.reach === reach) return known;
-      const feed = { peer, next: known?.next ?? from, reach, isTree: true };
+      const feed = { peer, next: known?.next ?? from, reach, isTree: true, isOffered: false };
       changed.push(feed);
       return feed;
     });
@@ -113,11 +113,14 @@ export class EagerPush {
   /**
    * Announces the batch at `position` instead of sending it, because the receivers may have fetched
    * it elsewhere. A receiver with data in flight is still sent the batch, because it would not
-   * graft a second time.
+   * graft a second time. A receiver that has not asked for an announced batch has another source,
+   * so later batches are announced to it even if they are not `isLate`.
    */
-  offer(stream: TopicStream, position: number, context: PubSubContext): void {
+  offer(stream: TopicStream, position: number, isLate: boolean, context: PubSubContext): void {
     for (const feed of stream.feeds) {
-      if (feed.next !== position || context.effects.silentSince?.(feed.peer) !== NEVER) continue;
+      if (feed.next !== position) continue;
+      feed.isOffered ||= isLate && context.effects.silentSince?.(feed.peer) === NEVER;
+      if (!feed.isOffered) continue;
       feed.next = stream.head + 1;
       this.announce(stream, feed.peer, 0, context);
     }
@@ -141,10 +144,11 @@ export class EagerPush {
     let feed = feedOf(stream, peer);
     if (feed === undefined) {
       const reach = this.substitutesOf(stream).find((one) => one.peer === peer)?.reach ?? 0;
-      feed = { peer, next: position, reach, isTree: false };
+      feed = { peer, next: position, reach, isTree: false, isOffered: false };
       stream.feeds.push(feed);
     }
     feed.next = Math.max(1, position);
+    feed.isOffered = false;
     this.#send(stream, feed, context, false, undefined);
   }
 

@@ -22,6 +22,7 @@ import {
   OUTAGE_MS,
   RESPONSE_MS,
   ROUND_TRIP_MS,
+  SilenceTimer,
 } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
@@ -75,6 +76,9 @@ interface Gap {
   /** The highest position that is known to be older than the subscription. */
   history: number;
   waitMs: number;
+  /** Follows the time that a batch takes to arrive. No node is asked before `patientUntil`. */
+  readonly silence: SilenceTimer;
+  patientUntil: number;
   /** The nodes that are ahead of this one, in the order in which they are asked. */
   sources: readonly Source[];
   /** The source that was asked and has not completed its answer, or `NO_PEER`. */
@@ -166,14 +170,20 @@ export class Grafts {
     return { position, number, ageMs: now - publishedAt };
   }
 
-  /** Updates the gap of a stream after the head of the stream has advanced. */
-  onProgress({ name: { id }, head }: TopicStream, now: Instant): void {
+  /**
+   * Updates the gap of a stream after the head of the stream has advanced.
+   * @param transferMs the time that the batch took to arrive. On a slow line, a second source would
+   * only share the line with the first.
+   */
+  onProgress({ name: { id }, head }: TopicStream, now: Instant, transferMs = 0): void {
     const gap = this.gaps.size === 0 ? undefined : this.gaps.get(id);
     if (gap === undefined) return;
     if (head >= gap.head) return this.forget(id);
     for (const source of gap.sources) if (source.head <= head) dropSource(gap, source.peer);
     gap.sourcelessAt = gap.postponedAt = NEVER;
     gap.hasAskedAround = false;
+    gap.silence.onProgress(transferMs);
+    gap.patientUntil = now + gap.silence.limitMs(0);
     this.timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
   }
 
@@ -355,6 +365,7 @@ export class Grafts {
  * postpone the request forever.
  */
 function postpones(gap: Gap, { now, effects }: PubSubContext): boolean {
+  if (now < gap.patientUntil) return true;
   const dueAt = earlier(gap.postponedAt, now);
   const isArriving = (effects.arrivingSince?.(BATCH_MESSAGE.prefix) ?? NEVER) <= dueAt;
   gap.postponedAt = isArriving ? dueAt : NEVER;
@@ -368,6 +379,8 @@ function newGap(waitMs: number): Gap {
     publishedAt: 0,
     history: 0,
     waitMs,
+    silence: new SilenceTimer(),
+    patientUntil: -Infinity,
     sources: [],
     asked: NO_PEER,
     prunedAt: -Infinity,

@@ -15,6 +15,7 @@ import { EVERY_ZONE, groupTree, AckedMulticasts } from "../../../core/multicast/
 import type { MulticastSource } from "../../../core/multicast/index.ts";
 import type { StreamsHandedOver } from "./events.ts";
 import type { Grafts } from "./grafts.ts";
+import type { TopicSendQueues } from "./send-queues.ts";
 import { isRelay, streamEndOf } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
@@ -40,10 +41,17 @@ export class StreamHandOvers {
   /** The head that each multicast of `confirm` asks about, by stream id. */
   private readonly confirming = new LazyMap<number, number>();
 
-  constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
+  constructor(
+    streams: TopicStreams,
+    grafts: Grafts,
+    queues: TopicSendQueues,
+    peers: Peers,
+    directory: DirectoryView,
+  ) {
     this.#grafts = grafts;
     this.#streams = streams;
     this.multicasts = new AckedMulticasts(peers, {
+      isBusy: (peer, context) => queues.isBusy(peer, context),
       // A node forwards the multicast even if it has closed the topic.
       treeOf: ({ stream }) => {
         return groupTree(directory, "topic", stream.topic);

@@ -17,6 +17,7 @@ import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.
 import { feedOf } from "./eager-push.ts";
 import type { EagerPush } from "./eager-push.ts";
 import type { SilentRelays } from "./silent-relays.ts";
+import { isOwnLineSlow } from "./slow-lines.ts";
 import { isRelay, batchAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
@@ -122,10 +123,13 @@ export class LazyPush {
     if (context.now < this.announceAt) return;
     for (const id of this.grown) {
       const stream = this.#streams.get(id);
+      // An announcement would overtake the batches, and the substitute would graft this node.
+      if (stream !== undefined && isOwnLineSlow(stream, context)) continue;
+      this.grown.delete(id);
       if (stream !== undefined) this.toSubstitutes(stream, this.waitOf(stream), context);
     }
-    this.grown.clear();
-    this.announceAt = NEVER;
+    const { announceEveryMs } = this.#config;
+    this.announceAt = this.grown.size === 0 ? NEVER : later(context.now, announceEveryMs);
   }
 
   /**

@@ -60,6 +60,7 @@ import { StreamPublishers } from "./publishers.ts";
 import { StreamRetention } from "./retention.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
+import { lagsBehind } from "./slow-lines.ts";
 import { SlowReaders } from "./slow-readers.ts";
 import { headNumber, isRelay, batchAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
@@ -100,7 +101,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly name = "hearsay.topics";
   readonly wire: TenantWire<PubSubMessage> = wiring({
     messages: PUB_SUB_MESSAGES,
-    sessions: { fullBytes: SEND_QUEUE_BYTES, acksLate: true },
+    sessions: { fullBytes: SEND_QUEUE_BYTES, followsWindow: true, acksLate: true },
   });
   readonly #self: string;
   readonly #peers: Peers;
@@ -146,7 +147,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.eager = eager;
     this.lazy = lazy;
     this.grafts = grafts;
-    this.handOvers = new StreamHandOvers(streams, grafts, peers, directory);
+    this.handOvers = new StreamHandOvers(streams, grafts, queues, peers, directory);
     this.publishers = new StreamPublishers(directory);
     this.retention = new StreamRetention(streams, grafts, this.publishers, directory);
     this.readers = new SlowReaders(directory);
@@ -215,8 +216,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const { peer } = input;
     this.handOvers.multicasts.onSession(input, context);
     if (input.type === "flushed" && this.silent.has(peer)) {
-      this.silent.forget(peer);
-      this.#reroute(context);
+      if (this.#isSlow(peer, context)) this.silent.probe(peer, context);
+      else {
+        this.silent.forget(peer);
+        this.#reroute(context);
+      }
     }
     if (input.type === "sessionFull") this.queues.onFull(peer, now);
     if (input.type === "sessionFree") this.#release(peer, context);
@@ -397,7 +401,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
 
   #onTimeout(context: PubSubContext): void {
     if (this.reshapeAt !== NEVER) this.#reshape(context);
-    if (this.silent.timeout(context)) this.#reroute(context);
+    if (this.silent.timeout(context, (peer) => this.#isSlow(peer, context))) this.#reroute(context);
     for (let peer; (peer = this.queues.takeDue(context)) !== undefined;) {
       if (this.queues.stateOf(peer) === "down") this.#release(peer, context);
       else if (this.queues.stateOf(peer) !== "slow") context.effects.notify(FREE);
@@ -410,6 +414,12 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.handOvers.reviewAll(context);
     this.handOvers.multicasts.timeout(context);
     this.expected.timeout(context);
+  }
+
+  /** Returns whether a peer lags behind the other receivers of the stream that it was last sent. */
+  #isSlow(peer: PeerId, context: PubSubContext): boolean {
+    const stream = this.streams.get(this.queues.latestStreamOf(peer));
+    return stream !== undefined && lagsBehind(stream, peer, context);
   }
 
   /**
@@ -520,7 +530,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
     stream.isPaced = message.isUnpaced !== true;
-    const isOffered = this.#isLargeAndLate(stream, message, peer, context);
+    const isLate = this.#isLargeAndLate(stream, message, peer, context);
     this.#follow(stream, message, peer, true, context);
     eager.refresh(stream);
     streams.append(stream, {
@@ -533,9 +543,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       payloads,
       trace,
     });
-    if (isOffered) eager.offer(stream, position, context);
+    eager.offer(stream, position, isLate, context);
     eager.pump(stream, context);
-    grafts.onProgress(stream, now);
+    grafts.onProgress(stream, now, stream.isPaced ? effects.transferMs?.(peer) : 0);
     lazy.note(stream, context);
     // The batch did not arrive through the tree, so the next subscriber on the ring may lack it
     // too.

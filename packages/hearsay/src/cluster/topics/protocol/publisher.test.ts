@@ -223,7 +223,7 @@ describe("back-pressure", () => {
     const freed = (one: ScriptedPubSub) => one.clear().session("sessionFree", 1).take(/^1/);
     const all = ["1: batch 2", "1: batch 3", "1: batch 4", "1: have 4"];
     expect(freed(node().run(60_000))).toEqual(all);
-    expect(freed(node().silence(1).run(4000))).toEqual(all);
+    expect(freed(node().silence(1).run(3000))).toEqual(all);
     expect(freed(node().silence(1).run(5000))).toEqual(["1: gone 3", "1: batch 4", "1: have 4"]);
   });
 

@@ -12,15 +12,18 @@ import {
   later,
   LazyMap,
   NEVER,
+  OUTAGE_MS,
   RESPONSE_MS,
   ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
+import { SILENT_WITHIN_MS } from "../../../core/multicast/acked-multicasts.ts";
 import type { PubSubContext, PubSubMessage } from "./wire.ts";
 
 /**
- * Streams wait when this many bytes of topic messages to one peer are unacknowledged. The value is
- * twice the number of bytes after which a session sends an acknowledgement.
+ * Streams wait when two of the session's windows of topic messages to one peer are unacknowledged,
+ * or at most this many bytes. The limit bounds what still reaches a reader that has asked the
+ * publisher to wait.
  */
 export const SEND_QUEUE_BYTES: number = 256 << 10;
 /**
@@ -28,7 +31,8 @@ export const SEND_QUEUE_BYTES: number = 256 << 10;
  * for a subscriber that reads nothing, so a hung member stalls a topic only briefly.
  */
 const CHECK_MS = RESPONSE_MS;
-const UNRESPONSIVE_MS = CONVERGENCE_MS;
+/** With bulk data in flight, `silentSince` is at least a second after the latest progress. */
+const UNRESPONSIVE_MS = CONVERGENCE_MS - RESPONSE_MS;
 /**
  * A subscriber whose address refuses connections is retried after this time, until it is declared
  * dead. The delay prevents a busy loop of connection attempts.
@@ -51,11 +55,16 @@ interface TopicSendQueue {
   /** The ids of the streams that wait for this queue. */
   readonly waiting: Set<number>;
   /**
-   * The bytes that were posted during the input with the number `input`. They are counted here
-   * because a session reports that it is full only after the input.
+   * The bytes that may still be posted during the input with the number `input`. They are counted
+   * here because a session reports that it is full only after the input.
    */
-  bytes: number;
+  room: number;
   input: number;
+  /** The id of the stream of the latest batch that was posted, or -1. */
+  latest: number;
+  fullAt: number;
+  /** The latest time at which the queue was still being read although it had long been full. */
+  crawledAt: number;
 }
 
 export class TopicSendQueues {
@@ -81,6 +90,24 @@ export class TopicSendQueues {
   }
 
   /**
+   * Returns whether a peer is reading a backlog. A slow line drops packets, so a peer on such a line
+   * may pause for as long as any responsive subscriber.
+   */
+  isBusy(peer: PeerId, { now, effects }: PubSubContext): boolean {
+    const queue = this.queues.get(peer);
+    if (queue === undefined || queue.state === "down") return false;
+    const since = effects.silentSince?.(peer) ?? NEVER;
+    if (since === NEVER || now - since >= UNRESPONSIVE_MS) return false;
+    if (now - queue.crawledAt < OUTAGE_MS) return true;
+    if (now < since && (effects.fullBytes?.(peer) ?? Infinity) < SEND_QUEUE_BYTES) return true;
+    return now - (effects.receivedAt?.(peer) ?? -Infinity) < SILENT_WITHIN_MS;
+  }
+
+  latestStreamOf(peer: PeerId): number {
+    return this.queues.get(peer)?.latest ?? -1;
+  }
+
+  /**
    * Returns whether the peer's queue has capacity. If it does not, the stream is registered to be
    * resumed by `release`.
    */
@@ -95,15 +122,18 @@ export class TopicSendQueues {
   /** Posts a message to a member, even if its queue is full. */
   post(peer: PeerId, message: PubSubMessage, bytes: number, { effects }: PubSubContext): void {
     const queue = this.#queueOf(peer);
-    queue.bytes = (queue.input === this.input ? queue.bytes : 0) + MESSAGE_BYTES + bytes;
-    queue.input = this.input;
     effects.post(peer, message);
+    if (queue.input !== this.input) queue.room = effects.fullBytes?.(peer) ?? SEND_QUEUE_BYTES;
+    queue.room -= MESSAGE_BYTES + bytes;
+    queue.input = this.input;
+    if (message.type === "run") queue.latest = message.stream.id;
   }
 
   onFull(peer: PeerId, now: Instant): void {
     const queue = this.queues.get(peer);
     if (queue?.state !== "free") return;
     queue.state = "slow";
+    queue.fullAt = now;
     this.timers.set(peer, later(now, CHECK_MS));
   }
 
@@ -143,6 +173,8 @@ export class TopicSendQueues {
     const queue = peer === undefined ? undefined : this.queues.get(peer);
     if (peer === undefined || queue === undefined || queue.state === "down") return peer;
     const since = Math.min(now, effects.silentSince?.(peer) ?? NEVER) as Instant;
+    const receivedAt = effects.receivedAt?.(peer) ?? -Infinity;
+    if (receivedAt > queue.fullAt + CHECK_MS / 2) queue.crawledAt = receivedAt;
     const stuckAt = later(since, ROUND_TRIP_MS);
     if (now < stuckAt) queue.state = "slow";
     else queue.state = now - since < UNRESPONSIVE_MS ? "stuck" : "unresponsive";
@@ -155,14 +187,22 @@ export class TopicSendQueues {
     this.timers.delete(peer);
   }
 
-  #isOpen({ state, input, bytes }: TopicSendQueue): boolean {
-    return state === "free" && (input !== this.input || bytes < SEND_QUEUE_BYTES);
+  #isOpen({ state, input, room }: TopicSendQueue): boolean {
+    return state === "free" && (input !== this.input || room > 0);
   }
 
   #queueOf(peer: PeerId): TopicSendQueue {
     let queue = this.queues.get(peer);
     if (queue === undefined) {
-      queue = { state: "free", waiting: new Set(), bytes: 0, input: -1 };
+      queue = {
+        state: "free",
+        waiting: new Set(),
+        room: 0,
+        input: -1,
+        latest: -1,
+        fullAt: 0,
+        crawledAt: -Infinity,
+      };
       this.queues.set(peer, queue);
     }
     return queue;

@@ -1,5 +1,6 @@
 /**
  * Finds the relays that have stopped acknowledging, seconds before membership declares them dead.
+ * A relay on a slow line counts as silent too, because it would slow its whole subtree.
  *
  *     watched ── no acknowledgement in time ──▶ silent ── a flush is acknowledged ──▶ forgotten
  *
@@ -49,7 +50,7 @@ export class SilentRelays {
   }
 
   /** Returns whether a peer has become silent. */
-  timeout(context: PubSubContext): boolean {
+  timeout(context: PubSubContext, isSlow: (peer: PeerId) => boolean): boolean {
     const { now, effects } = context;
     const before = this.silent.size;
     // If this process was paused, acknowledgements may have arrived that it has not read yet.
@@ -59,7 +60,7 @@ export class SilentRelays {
       const since = isDown ? -Infinity : (effects.silentSince?.(peer) ?? NEVER);
       if (since === NEVER) continue;
       const dueAt = Math.max(since + this.#limitMs, now + minWaitMs) as Instant;
-      if (dueAt > now) this.timers.set(peer, dueAt);
+      if (dueAt > now && !isSlow(peer)) this.timers.set(peer, dueAt);
       else {
         this.silent.add(peer);
         if (!isDown) this.probe(peer, context);

@@ -54,6 +54,8 @@ export interface StreamFeed {
   next: number;
   reach: number;
   isTree: boolean;
+  /** Whether batches are only announced, until the peer asks for one. */
+  isOffered: boolean;
 }
 
 export interface TopicStream {

@@ -1,0 +1,48 @@
+/**
+ * Tells a sender whose line makes a stream slow: its own line, or the line of one receiver. A
+ * detour helps only in the second case. In the first case, each detour adds a copy to the slow line.
+ * @module
+ */
+import { CONVERGENCE_MS, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { PeerId } from "../../../core/kernel/index.ts";
+import { feedOf } from "./eager-push.ts";
+import { SEND_QUEUE_BYTES } from "./send-queues.ts";
+import { batchAt } from "./stream.ts";
+import type { TopicStream } from "./stream.ts";
+import type { PubSubContext } from "./wire.ts";
+
+/**
+ * Returns whether a stream is slow on every edge. A single slow edge proves nothing, so it counts
+ * only for a stream that waits for its slowest subscriber anyway.
+ */
+export function isOwnLineSlow({ feeds, isPaced }: TopicStream, context: PubSubContext): boolean {
+  if (feeds.length === 1 && !isPaced) return false;
+  if (!feeds.some(({ peer }) => isCrawling(peer, context))) return false;
+  // A full line drops packets, so some of its sessions pause while others make progress.
+  return feeds.every(({ peer }) => {
+    const since = context.effects.silentSince?.(peer) ?? NEVER;
+    return hasSmallWindow(peer, context) && context.now - since < CONVERGENCE_MS;
+  });
+}
+
+/** Returns whether a peer receives a stream more slowly than the other receivers do. */
+export function lagsBehind(stream: TopicStream, peer: PeerId, context: PubSubContext): boolean {
+  const feed = feedOf(stream, peer);
+  if (feed === undefined || isOwnLineSlow(stream, context)) return false;
+  const { head, floor, feeds } = stream;
+  if (head === floor) return false;
+  const { now } = context;
+  if (isCrawling(peer, context)) return now - batchAt(stream, head).cameAt < CONVERGENCE_MS;
+  if (feed.next > head || feeds.every(({ next }) => next <= head)) return false;
+  return feed.next <= floor || now - batchAt(stream, feed.next).cameAt > RESPONSE_MS;
+}
+
+/** Returns whether bulk data is making progress towards a peer in a small window. */
+function isCrawling(peer: PeerId, context: PubSubContext): boolean {
+  const since = context.effects.silentSince?.(peer) ?? NEVER;
+  return since !== NEVER && since > context.now && hasSmallWindow(peer, context);
+}
+
+function hasSmallWindow(peer: PeerId, { effects }: PubSubContext): boolean {
+  return (effects.fullBytes?.(peer) ?? SEND_QUEUE_BYTES) < SEND_QUEUE_BYTES;
+}
