@@ -327,7 +327,8 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
     backlog?.onQueued(bytes);
     const buffered = this.#bytes;
     const limit = backlog?.maxBytes() ?? maxBytes;
-    while ((this.#count > maxEvents && backlog === undefined) || this.#bytes > limit) {
+    const maxCount = backlog === undefined ? maxEvents : Infinity;
+    while (this.#count > maxCount || this.#bytes > limit) {
       this.#shift();
       this.#missed++;
     }
