@@ -15,7 +15,7 @@ function scene() {
   for (const number of [1, 2]) checker.published("a", { ...STREAM, number }, Uint8Array.of(number));
   const receive = (number: number, byte = number) => {
     const run = { number, count: 1, payloads: Uint8Array.of(1, byte), hops: 1, ageMs: 0 };
-    const event: BatchReceived = { type: "runReceived", ...STREAM, ...run };
+    const event: BatchReceived = { type: "runReceived", ...STREAM, ...run, isPaced: true };
     return checker.event("b", event);
   };
   return { checker, receive };

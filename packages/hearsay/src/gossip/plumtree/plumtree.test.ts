@@ -114,6 +114,10 @@ function summary(message: PlumtreeMessage): string {
       return `graft${message.wanted === undefined ? "" : ` ${message.wanted.number}`}${of(message.tree)}`;
     case "prune":
       return `prune${of(message.tree)}`;
+    case "checkpoint":
+    case "ack":
+    case "piece":
+      return message.type;
   }
 }
 

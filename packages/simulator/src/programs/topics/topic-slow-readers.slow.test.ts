@@ -13,7 +13,9 @@ const STYLES = ["for await", "handler"] as const;
 function play(size: number, scene: (cluster: VirtualCluster, nodes: HearsayNode[]) => unknown) {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 5] } });
   const names = Array.from({ length: size }, (_, i) => `n${i}`);
-  return cluster.run(async () => scene(cluster, await cluster.form(names)), { within: "1h" });
+  return cluster.run(async () => void (await scene(cluster, await cluster.form(names))), {
+    within: "1h",
+  });
 }
 
 function open(node: HearsayNode, options: TopicOptions<Uint8Array> = {}, name = "t") {
