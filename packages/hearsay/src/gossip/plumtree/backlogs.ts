@@ -6,6 +6,7 @@
  * bytes keep arriving. Without a backlog, nothing waits, so a failure is repaired as fast as ever.
  * @module
  */
+import { stateClass } from "../../core/kernel/index.ts";
 import type { Instant, PeerId, RouteEffects } from "../../core/kernel/index.ts";
 
 interface Backlog {
@@ -15,32 +16,36 @@ interface Backlog {
 }
 
 export class Backlogs {
-  readonly #leastPauseMs: number;
-  readonly #byPeer = new Map<PeerId, Backlog>();
+  static {
+    stateClass("PlumtreeBacklogs", this);
+  }
+
+  private readonly leastPauseMs: number;
+  private readonly byPeer = new Map<PeerId, Backlog>();
 
   constructor(leastPauseMs: number) {
-    this.#leastPauseMs = leastPauseMs;
+    this.leastPauseMs = leastPauseMs;
   }
 
   /** Returns whether the checkpoint ends a backlog. */
   onCheckpoint(peer: PeerId, pauseMs: number, now: Instant): boolean {
-    if (pauseMs === 0) return this.#byPeer.delete(peer);
-    const since = this.#byPeer.get(peer)?.since ?? now;
-    this.#byPeer.set(peer, { since, pauseMs: Math.max(pauseMs, this.#leastPauseMs) });
+    if (pauseMs === 0) return this.byPeer.delete(peer);
+    const since = this.byPeer.get(peer)?.since ?? now;
+    this.byPeer.set(peer, { since, pauseMs: Math.max(pauseMs, this.leastPauseMs) });
     return false;
   }
 
   forget(peer: PeerId): void {
-    this.#byPeer.delete(peer);
+    this.byPeer.delete(peer);
   }
 
   /** Whether the peer is sending a backlog, and has been doing so for at least `forMs`. */
   isArriving(peer: PeerId, now: Instant, links: RouteEffects, forMs = 0): boolean {
-    const backlog = this.#byPeer.get(peer);
+    const backlog = this.byPeer.get(peer);
     if (backlog === undefined || now - backlog.since < forMs) return false;
     if (now - (links.receivedAt?.(peer) ?? -Infinity) < backlog.pauseMs) return true;
     // On a full line, TCP can stall one connection for seconds while the others continue.
-    for (const other of this.#byPeer.keys())
+    for (const other of this.byPeer.keys())
       if (other !== peer && links.isReceiving?.(other) === true) return true;
     return false;
   }

@@ -10,8 +10,11 @@ import type { Gossip, PlumtreeMessage } from "./wire.ts";
 
 type Sent = PlumtreeMessage & { readonly to: string };
 
+const newMachine = () => new Plumtree({ name: "self", epoch: 1, config: { trees: "each" } });
+
+/** Each timeout reaches a restored machine, so the tests also show that its saved state is whole. */
 class Node {
-  readonly machine = new Plumtree({ name: "self", epoch: 1, config: { trees: "each" } });
+  machine = newMachine();
   readonly delivered: unknown[] = [];
   now = 0 as Instant;
   receivedAt = 0;
@@ -44,6 +47,9 @@ class Node {
   }
 
   at(ms: number): Sent[] {
+    const saved = structuredClone(this.machine.save());
+    this.machine = newMachine();
+    this.machine.restore(saved);
     this.now = ms as Instant;
     return this.#put({ type: "timeout" });
   }

@@ -3,6 +3,7 @@
  * window.
  * @module
  */
+import { stateClass } from "../../core/kernel/index.ts";
 import type { PeerId } from "../../core/kernel/index.ts";
 import type { PublicationId } from "../broadcast/publication.ts";
 import type { Gossip, Piece } from "./wire.ts";
@@ -14,26 +15,30 @@ interface Assembly {
 }
 
 export class Pieces {
-  readonly #maxPayloadBytes: number;
+  static {
+    stateClass("PlumtreePieces", this);
+  }
+
+  private readonly maxPayloadBytes: number;
   /** A link carries the pieces of one payload at a time. */
-  readonly #byPeer = new Map<PeerId, Assembly>();
+  private readonly byPeer = new Map<PeerId, Assembly>();
 
   constructor(maxPayloadBytes: number) {
-    this.#maxPayloadBytes = maxPayloadBytes;
+    this.maxPayloadBytes = maxPayloadBytes;
   }
 
   /** Whether the peer has begun to send this publication. */
   hasBegun(peer: PeerId, { origin, epoch, number }: PublicationId): boolean {
-    const id = this.#byPeer.get(peer)?.id;
+    const id = this.byPeer.get(peer)?.id;
     return id?.number === number && id.origin === origin && id.epoch === epoch;
   }
 
   /** Returns the whole message after its last piece. A payload with a gap is discarded. */
   add(peer: PeerId, piece: Piece): Gossip | undefined {
     const { offset, totalBytes, payload: bytes = new Uint8Array(0), ...fields } = piece;
-    if (offset === 0 && totalBytes <= this.#maxPayloadBytes)
-      this.#byPeer.set(peer, { id: fields, payload: new Uint8Array(totalBytes), filled: 0 });
-    const assembly = this.hasBegun(peer, piece) ? this.#byPeer.get(peer) : undefined;
+    if (offset === 0 && totalBytes <= this.maxPayloadBytes)
+      this.byPeer.set(peer, { id: fields, payload: new Uint8Array(totalBytes), filled: 0 });
+    const assembly = this.hasBegun(peer, piece) ? this.byPeer.get(peer) : undefined;
     if (assembly?.filled !== offset || offset + bytes.length > assembly.payload.length)
       return void this.forget(peer);
     assembly.payload.set(bytes, offset);
@@ -44,6 +49,6 @@ export class Pieces {
   }
 
   forget(peer: PeerId): void {
-    this.#byPeer.delete(peer);
+    this.byPeer.delete(peer);
   }
 }

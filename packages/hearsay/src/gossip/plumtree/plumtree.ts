@@ -174,10 +174,10 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   });
   readonly #peers: Pick<Peers, "understands"> | undefined;
   /** These parts exist once a neighbour paces its link, which only gossip nodes do. */
-  #pacing: Pacing | undefined;
-  #backlogs: Backlogs | undefined;
-  #pieces: Pieces | undefined;
-  #answers: SilenceTimer | undefined;
+  private pacing: Pacing | undefined = undefined;
+  private backlogs: Backlogs | undefined = undefined;
+  private pieces: Pieces | undefined = undefined;
+  private answers: SilenceTimer | undefined = undefined;
 
   constructor(options: PlumtreeOptions) {
     const {
@@ -242,33 +242,30 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   /** Paces the link of a peer that answers checkpoints. @internal */
   pace(peer: PeerId): void {
-    this.#answers ??= new SilenceTimer();
-    this.#pacing ??= new Pacing(this.#config.maxKeptBytes, (name) => {
-      const tree = this.trees.get(name);
-      return this.neighbours.members.filter((one) => one !== tree.parent && !tree.isLazy(one));
-    });
-    this.#pacing.add(peer);
+    this.answers ??= new SilenceTimer();
+    this.pacing ??= new Pacing(this.#config.maxKeptBytes, this.trees, this.neighbours);
+    this.pacing.add(peer);
   }
 
   /** The link to a peer, if it is paced. @internal */
   pacedLink(peer: PeerId): PacedLink | undefined {
-    return this.#pacing?.linkTo(peer);
+    return this.pacing?.linkTo(peer);
   }
 
   /** Whether so many payloads are queued that a publisher should wait. @internal */
   isWaitedFor(now: Instant): boolean {
-    return this.#pacing?.isWaitedFor(now) === true;
+    return this.pacing?.isWaitedFor(now) === true;
   }
 
   /** Whether a publication is part of a backlog that will reach the peer. @internal */
   isOnItsWay(id: PublicationId, peer: PeerId, now: Instant): boolean {
-    return this.#pacing?.isOnItsWay(id, peer, now) === true;
+    return this.pacing?.isOnItsWay(id, peer, now) === true;
   }
 
   /** Whether a long backlog of this origin's publications is arriving. @internal */
   isCatchingUp(origin: string, now: Instant, links: RouteEffects): boolean {
     const parent = this.trees.parentOf(origin);
-    return this.#backlogs?.isArriving(parent, now, links, RESPONSE_MS) === true;
+    return this.backlogs?.isArriving(parent, now, links, RESPONSE_MS) === true;
   }
 
   consult(isUndelivered: (id: PublicationId) => boolean): void {
@@ -348,13 +345,13 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         return this.#onPrune(message, from, now, effects);
       case "checkpoint":
         effects.sendLinked(from, { type: "ack", ticket: message.ticket });
-        this.#backlogs ??= new Backlogs(this.#config.graftAgainMs);
-        if (this.#backlogs.onCheckpoint(from, message.pauseMs, now)) this.missing.resume(now);
+        this.backlogs ??= new Backlogs(this.#config.graftAgainMs);
+        if (this.backlogs.onCheckpoint(from, message.pauseMs, now)) this.missing.resume(now);
         return;
       case "piece":
         return this.#onPiece(message, from, now, effects);
       case "ack":
-        return this.#pacing?.onAck(from, message.ticket, now, effects);
+        return this.pacing?.onAck(from, message.ticket, now, effects);
       default:
         assertNever(message);
     }
@@ -367,7 +364,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   #onNonNeighbour(message: PlumtreeMessage, from: PeerId, now: Instant, effects: Effects): void {
     if (message.type === "gossip") this.#onGossip(message, NO_PEER, now, effects);
     else if (message.type === "batch") this.#onBatch(message, NO_PEER, now, effects);
-    else if (message.type === "ack") this.#pacing?.onAck(from, message.ticket, now, effects);
+    else if (message.type === "ack") this.pacing?.onAck(from, message.ticket, now, effects);
     else if (message.type === "checkpoint" && from !== NO_PEER)
       effects.sendLinked(from, { type: "ack", ticket: message.ticket });
     else effects.drop("notANeighbour");
@@ -378,7 +375,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#graftOverdue(now, effects);
     this.announcements.flush(now, effects);
     this.delayed?.flush(now, effects);
-    this.#pacing?.onTimeout(now, effects);
+    this.pacing?.onTimeout(now, effects);
   }
 
   #rearm(): void {
@@ -423,9 +420,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
    * waited in a backlog, although a neighbour has had it for a while.
    */
   #noteArrival(id: PublicationId, now: Instant): boolean {
-    if (this.#answers === undefined) return false;
+    if (this.answers === undefined) return false;
     const { asked, isPostponed = false } = this.missing.find(id) ?? {};
-    if (asked !== undefined && !isPostponed) this.#answers.onProgress(now - asked.at);
+    if (asked !== undefined && !isPostponed) this.answers.onProgress(now - asked.at);
     return isPostponed;
   }
 
@@ -462,7 +459,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const neighbours = this.neighbours.members;
     const isOwn = message.hops === 1;
     const floods = isOwn && message.tree !== "" && neighbours.length >= MIN_NEIGHBOURS_TO_FLOOD;
-    const pacing = this.#pacing;
+    const pacing = this.pacing;
     const relay = pacing?.relayOf(tree.name, now);
     let singles: readonly Gossip[] | undefined;
     let parcel: Parcel | undefined;
@@ -495,7 +492,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     effects: Effects,
   ): void {
     if (!this.#shapesTree(message)) return;
-    if (from !== tree.parent && this.#backlogs?.isArriving(tree.parent, now, effects) === true) {
+    if (from !== tree.parent && this.backlogs?.isArriving(tree.parent, now, effects) === true) {
       // Two backlogs take turns in being first. Each change of the parent would restart both.
       if (!tree.isLazy(from)) this.#prune(tree, from, effects);
       return;
@@ -522,7 +519,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     if (this.#isProtectedParent(tree, from)) return;
     const needsParent = this.#protectsParent && tree.parent === NO_PEER && tree.name !== this.#self;
     if (!needsParent) {
-      const isAdmitted = this.#pacing?.admitsPrune(from, tree.name, now) !== false;
+      const isAdmitted = this.pacing?.admitsPrune(from, tree.name, now) !== false;
       if (isAdmitted || !tree.isLazy(from)) this.#prune(tree, from, effects);
       return;
     }
@@ -539,15 +536,15 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   /** Makes the link lazy. A PRUNE from the parent is out of date, and is answered with a GRAFT. */
   #onPrune({ tree: name }: Prune, from: PeerId, now: Instant, effects: Effects): void {
-    this.#pacing?.relayIfLineIsFull(from, now, effects);
+    this.pacing?.relayIfLineIsFull(from, now, effects);
     for (const tree of this.trees.named(name)) {
       if (name !== ALL_TREES && this.#isProtectedParent(tree, from)) {
         // The graft changes only the parent's end of the link. This node's end keeps its state.
         effects.sendLinked(from, { type: "graft", wanted: undefined, tree: tree.name });
-      } else if (tree.name !== this.#self || this.#pacing?.relayOf(tree.name, now) !== from) {
+      } else if (tree.name !== this.#self || this.pacing?.relayOf(tree.name, now) !== from) {
         // The relay of a publisher is never pruned, because no other node has the backlog.
         tree.makeLazy(from);
-        for (const { message } of this.#pacing?.withdraw(from, tree.name, now, effects) ?? [])
+        for (const { message } of this.pacing?.withdraw(from, tree.name, now, effects) ?? [])
           this.announcements.add(from, message, false, now, effects);
       }
     }
@@ -591,10 +588,10 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     if (now < this.missing.deadline) return;
     const { graftAgainMs } = this.#config;
     const isArriving = (peer: PeerId = NO_PEER): boolean =>
-      this.#backlogs?.isArriving(peer, now, effects) === true;
+      this.backlogs?.isArriving(peer, now, effects) === true;
     const progress: Progress = {
       isArriving: (tree, asked) => isArriving(this.trees.parentOf(tree)) || isArriving(asked),
-      answerMs: this.#answers?.limitMs(graftAgainMs) ?? graftAgainMs,
+      answerMs: this.answers?.limitMs(graftAgainMs) ?? graftAgainMs,
     };
     for (;;) {
       const request = this.missing.takeDue(now, effects, progress);
@@ -623,9 +620,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   #answer(wanted: PublicationId, from: PeerId, now: Instant, effects: Effects): void {
     const answer = this.payloads.answerTo(wanted, now);
     if (answer === undefined) effects.drop("graftOfUnknown");
-    else if (this.#pacing === undefined) effects.sendLinked(from, answer);
-    else if (!this.#pacing.isOnItsWay(wanted, from, now))
-      this.#pacing.send(from, parcelOf(answer, this.trees.of(answer).name, now), now, effects);
+    else if (this.pacing === undefined) effects.sendLinked(from, answer);
+    else if (!this.pacing.isOnItsWay(wanted, from, now))
+      this.pacing.send(from, parcelOf(answer, this.trees.of(answer).name, now), now, effects);
   }
 
   // 4. Membership changes (algorithm 3). A new neighbour is in no lazy set, so it starts eager.
@@ -711,12 +708,12 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   /** The first piece of a duplicate already prunes its link, which saves the other pieces. */
   #onPiece(piece: Piece, from: PeerId, now: Instant, effects: Effects): void {
-    const pieces = (this.#pieces ??= new Pieces(this.#maxPayloadBytes));
+    const pieces = (this.pieces ??= new Pieces(this.#maxPayloadBytes));
     if (piece.offset === 0) {
       const tree = this.trees.of(piece);
       const { parent } = tree;
       const isComing =
-        pieces.hasBegun(parent, piece) && this.#backlogs?.isArriving(parent, now, effects) === true;
+        pieces.hasBegun(parent, piece) && this.backlogs?.isArriving(parent, now, effects) === true;
       const isKnown = this.publisher.has(piece.origin, piece.epoch, piece.number);
       if (isKnown || isComing) this.#onDuplicate(piece, from, now, effects);
       else this.#onFirstCopy(tree, piece, from, [], now, effects);
@@ -726,9 +723,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   #forgetLink(peer: PeerId): void {
-    this.#pacing?.forget(peer);
-    this.#backlogs?.forget(peer);
-    this.#pieces?.forget(peer);
+    this.pacing?.forget(peer);
+    this.backlogs?.forget(peer);
+    this.pieces?.forget(peer);
   }
 
   #readsBatches(peer: PeerId): boolean {
