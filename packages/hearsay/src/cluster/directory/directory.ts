@@ -153,7 +153,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
     this.newcomers = new Newcomers(ring);
     this.multicasts = new AckedMulticasts(peers, {
       treeOf: () => ring.tree,
-      waitsForProgress: true,
+      graceMs: () => 0,
       send: (peer, id, reach, changes, context) => {
         // Introduce the origin, because its row counts only if it is a known member, and this
         // multicast is faster than the gossip about its join.

@@ -48,8 +48,6 @@ interface MulticastContext {
  */
 export interface MulticastDependencies<P, F, T> {
   treeOf(payload: P): MulticastTree;
-  /** Returns whether a receiver is still reading a backlog, and so is not silent. @default false */
-  isBusy?(peer: PeerId, context: T): boolean;
   /** Posts a multicast. An `id` of 0 means that no acknowledgement is wanted. */
   send(peer: PeerId, id: number, reach: number, payload: P, context: T): void;
   /**
@@ -59,8 +57,11 @@ export interface MulticastDependencies<P, F, T> {
   ack(peer: PeerId, id: number, findings: readonly F[], context: T): void;
   /** Returns the findings to report for a member that has not responded. @default nothing */
   passedOver?(peer: PeerId, payload: P): readonly F[];
-  /** Whether a probed receiver is not silent while its session makes progress. @default false */
-  readonly waitsForProgress?: boolean;
+  /**
+   * Returns the pause in a session's progress that is tolerated in addition to `probeMs`. Without
+   * a result, a receiver is silent when its probe is late, whatever its session does.
+   */
+  graceMs?(peer: PeerId, context: T): number | undefined;
 }
 
 /**
@@ -177,10 +178,6 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     for (;;) {
       const peer = this.timers.takeDue(context.now);
       if (peer === undefined) return;
-      if (this.receivers.get(peer)?.isProbed && this.#dependencies.isBusy?.(peer, context)) {
-        this.timers.set(peer, later(context.now, this.#timing.probeAfterMs));
-        continue;
-      }
       const receiver = this.receivers.get(peer) as Receiver;
       if (receiver.isProbed) {
         this.#onProbeLate(peer, receiver, context);
@@ -194,10 +191,12 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
   /** On a slow line, the probe waits behind the multicast and other data. */
   #onProbeLate(peer: PeerId, receiver: Receiver, context: T): void {
     const { now, effects } = context;
-    const since = this.#dependencies.waitsForProgress ? effects.silentSince?.(peer) : undefined;
-    const silentAt =
-      since === undefined || since === NEVER ? now : later(since, this.#timing.probeMs);
-    if (silentAt > now) return this.timers.set(peer, silentAt);
+    const graceMs = this.#dependencies.graceMs?.(peer, context);
+    const since = effects.silentSince?.(peer) ?? NEVER;
+    if (graceMs !== undefined && since !== NEVER) {
+      const silentAt = later(since, this.#timing.probeMs + graceMs);
+      if (silentAt > now) return this.timers.set(peer, silentAt);
+    }
     receiver.isSilent = true;
     this.#withdraw(peer, receiver, context);
   }

@@ -37,7 +37,8 @@ function play({ size, far, kbit, latencyMs, seconds, pace = "slowest", logBytes 
     await cluster.sleep("5s");
     const topic = publisher!.topic("t", { pace });
     for (const reader of readers) reader.sent = -reader.node.stats().totalBytesSent;
-    await topic.publish(VALUE);
+    // The publisher of a tree has sent no bulk data yet, so its windows assume no speed.
+    await topic.publish(far === "publisher" && size > 2 ? "" : VALUE);
     await cluster.sleep("1s");
     for (const reader of readers) reader.sent += reader.node.stats().totalBytesSent;
     const slow = readers.find(({ hops, sent }) => {
@@ -48,7 +49,8 @@ function play({ size, far, kbit, latencyMs, seconds, pace = "slowest", logBytes 
     cluster.links.setLatency(latencyMs, around(node.name));
     await cluster.sleep("8s");
     const bytes = kbit * 125 * seconds;
-    const count = Math.ceil(bytes / VALUE.length);
+    const copies = far === "publisher" ? readers.filter(({ hops }) => hops === 1).length : 1;
+    const count = Math.ceil(bytes / copies / VALUE.length);
     const traffic = () => node.stats().totalBytesReceived + node.stats().totalBytesSent;
     const [began, before] = [cluster.now(), traffic()];
     for (let i = 0; i < count; i++) await topic.publish(VALUE);
@@ -56,7 +58,7 @@ function play({ size, far, kbit, latencyMs, seconds, pace = "slowest", logBytes 
     await cluster.until(isDone, { within: 5000 * seconds });
     const others = readers.filter((reader) => reader !== slow);
     return {
-      time: (slow.at - began) / (1000 * seconds),
+      time: (Math.max(...readers.map(({ at }) => at)) - began) / (1000 * seconds),
       bytes: (traffic() - before) / bytes,
       missed: slow.missed,
       othersMs: Math.max(...others.map(({ at }) => at - began)),
@@ -70,7 +72,10 @@ test.each([
   ["direct", 3, 256, 300],
   ["direct", 3, 2000, 300],
   ["publisher", 2, 256, 50],
+  ["publisher", 15, 256, 50],
+  ["publisher", 15, 256, 300],
   ["relayed", 15, 256, 50],
+  ["relay", 15, 256, 300],
   ["relay", 15, 2000, 50],
 ] as const)(
   "a topic needs at most twice the time and bytes: %s of %i at %i kbit/s and %i ms",
@@ -88,10 +93,23 @@ test("a direct receiver on a slow line loses nothing of many logs", async () => 
   expect(await play(scene)).toMatchObject({ missed: 0, othersMissed: 0 });
 });
 
+test("a subscriber on a slow line behind a relay loses nothing of many logs", async () => {
+  const line = { kbit: 256, latencyMs: 50, seconds: 60 };
+  const { time, bytes, ...rest } = await play({
+    size: 15,
+    far: "relayed",
+    logBytes: 300_000,
+    ...line,
+  });
+  expect(rest).toMatchObject({ missed: 0, othersMissed: 0 });
+  expect(time).toBeLessThan(2);
+  expect(bytes).toBeLessThan(2);
+});
+
 test.each([
   ["direct", 3, 256, 100],
   // The subtree waits until the relay has been recognized as slow.
-  ["relay", 15, 2000, 5000],
+  ["relay", 15, 2000, 2000],
 ] as const)(
   "with the pace fastest, others do not wait for a slow line: %s",
   async (far, size, kbit, ms) => {

@@ -7,7 +7,6 @@
  * not have to be flooded. A graft adds an edge, and a prune removes a grafted edge.
  * @module
  */
-import { NEVER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE } from "../../../core/multicast/index.ts";
 import type { Branch } from "../../../core/multicast/index.ts";
@@ -87,7 +86,8 @@ export class EagerPush {
     const feeds = this.branchesOf(stream).map(({ peer, reach }) => {
       const known = feedOf(stream, peer);
       if (known?.isTree === true && known.reach === reach) return known;
-      const feed = { peer, next: known?.next ?? from, reach, isTree: true, isOffered: false };
+      const { next = from, isOffered = false } = known ?? {};
+      const feed = { peer, next, reach, isTree: true, isOffered };
       changed.push(feed);
       return feed;
     });
@@ -119,7 +119,7 @@ export class EagerPush {
   offer(stream: TopicStream, position: number, isLate: boolean, context: PubSubContext): void {
     for (const feed of stream.feeds) {
       if (feed.next !== position) continue;
-      feed.isOffered ||= isLate && context.effects.silentSince?.(feed.peer) === NEVER;
+      feed.isOffered ||= isLate && !this.#queues.hasDataInFlight(feed.peer, context);
       if (!feed.isOffered) continue;
       feed.next = stream.head + 1;
       this.announce(stream, feed.peer, 0, context);
@@ -152,7 +152,13 @@ export class EagerPush {
     this.#send(stream, feed, context, false, undefined);
   }
 
+  /** Removes a grafted edge. A tree edge stays, but carries only announcements until a graft. */
   onPrune(stream: TopicStream, peer: PeerId): void {
+    const pruned = feedOf(stream, peer);
+    if (pruned?.isTree === true && !stream.isOwn) {
+      pruned.isOffered = true;
+      pruned.next = stream.head + 1;
+    }
     stream.feeds = stream.feeds.filter((feed) => feed.isTree || feed.peer !== peer);
   }
 

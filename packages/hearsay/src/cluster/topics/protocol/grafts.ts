@@ -5,6 +5,10 @@
  *     announced ── the tree delivers nothing in time ──▶ graft a source
  *     graft ────── no answer, or not in its log ───────▶ graft the next source, the publisher last
  *
+ * A subscriber whose source has evicted the messages asks the publisher next, if the stream is paced.
+ * Only the publisher holds messages beyond its log, and each other source would fill a slow line with
+ * messages that follow the gap.
+ *
  * When every source has answered that it lacks the first missing messages, the source that lacks
  * the fewest is asked again, and the messages that it lacks are given up. When a gap has lost all
  * of its sources, other subscribers are asked. The whole gap is given up if they lack the messages
@@ -83,6 +87,8 @@ interface Gap {
   sources: readonly Source[];
   /** The source that was asked and has not completed its answer, or `NO_PEER`. */
   asked: PeerId;
+  /** The time at which the publisher was asked for the messages that it holds, or `NEVER`. */
+  heldSince: Instant;
   /**
    * The time at which a pending request was last cancelled. Its answer may still be in flight for
    * one round trip.
@@ -92,6 +98,11 @@ interface Gap {
   sourcelessAt: Instant;
   /** The time at which the next request was first postponed. */
   postponedAt: Instant;
+  /**
+   * Whether the next request waits for no batch. With the pace `fastest`, the trickle from a slow
+   * relay must not delay the graft onto the node that has bypassed the relay.
+   */
+  isUrgent: boolean;
   hasPublisherEnded: boolean;
   /**
    * Whether subscribers that had not announced the stream were asked since the stream last
@@ -152,6 +163,7 @@ export class Grafts {
     if (others.length >= MAX_STREAM_SOURCES) this.#dropSpare(gap, peer);
     gap.sourcelessAt = NEVER;
     if (peer === gap.asked) return;
+    gap.isUrgent ||= !stream.isPaced && waitMs === 0 && gap.asked === NO_PEER;
     const delayMs = Math.max(waitMs, gap.prunedAt + ROUND_TRIP_MS - now);
     this.#checkWithin(id, gap.asked === NO_PEER ? delayMs : NEXT_SOURCE_MS, now);
   }
@@ -162,6 +174,12 @@ export class Grafts {
    */
   historyOf({ name, head }: TopicStream): number {
     return Math.max(head, this.gaps.get(name.id)?.history ?? 0);
+  }
+
+  /** Returns whether a stream's gap is being filled with the messages that its publisher holds. */
+  readsHeld(id: number): boolean {
+    const gap = this.gaps.size === 0 ? undefined : this.gaps.get(id);
+    return gap !== undefined && readsHeld(gap);
   }
 
   /** Returns the end of a stream's gap. The stream must have a gap. */
@@ -203,9 +221,12 @@ export class Grafts {
     // again, because their logs may evict messages just as fast.
     if (wasKnown && gap.asked === peer) return true;
     gap.asked = NO_PEER;
-    const next = this.#nextSource(stream, gap);
+    const holder = this.#holderOf(stream, gap);
+    const next = holder ?? this.#nextSource(stream, gap);
+    gap.isUrgent = false;
     if (next === peer) gap.asked = peer;
     else this.#ask(stream, gap, next, context);
+    gap.heldSince = holder === undefined ? NEVER : context.now;
     return next === peer;
   }
 
@@ -321,6 +342,13 @@ export class Grafts {
     return gap.hasPublisherEnded ? undefined : this.#directory.member(name.origin);
   }
 
+  /** Returns the publisher, if it may hold the start of the gap and has not been late. */
+  #holderOf(stream: TopicStream, gap: Gap): PeerId | undefined {
+    const publisher = stream.isPaced ? this.#publisherOf(stream, gap) : undefined;
+    const { floor = 0, isLate = false } = sourceOf(gap, publisher ?? NO_PEER) ?? {};
+    return floor > stream.head || isLate ? undefined : publisher;
+  }
+
   /**
    * Adds the next subscribers on the ring as sources, because no announcement travels past a member
    * whose crash has not been detected yet.
@@ -354,6 +382,8 @@ export class Grafts {
       gap.sources = [...gap.sources, { peer, head: gap.head, floor: 0, isLate: false }];
     }
     gap.asked = stream.grafted = peer;
+    gap.heldSince = NEVER;
+    gap.isUrgent = false;
     context.effects.post(peer, { type: "graftStream", id, position: stream.head + 1 });
     this.timers.set(id, later(context.now, NEXT_SOURCE_MS));
   }
@@ -365,11 +395,20 @@ export class Grafts {
  * postpone the request forever.
  */
 function postpones(gap: Gap, { now, effects }: PubSubContext): boolean {
+  if (gap.isUrgent) return false;
   if (now < gap.patientUntil) return true;
+  if (readsHeld(gap)) {
+    const heardAt = Math.max(gap.heldSince, effects.receivedAt?.(gap.asked) ?? -Infinity);
+    if (now - heardAt < CONVERGENCE_MS) return true;
+  }
   const dueAt = earlier(gap.postponedAt, now);
   const isArriving = (effects.arrivingSince?.(BATCH_MESSAGE.prefix) ?? NEVER) <= dueAt;
   gap.postponedAt = isArriving ? dueAt : NEVER;
   return isArriving;
+}
+
+function readsHeld({ asked, heldSince }: Gap): boolean {
+  return asked !== NO_PEER && heldSince !== NEVER;
 }
 
 function newGap(waitMs: number): Gap {
@@ -383,9 +422,11 @@ function newGap(waitMs: number): Gap {
     patientUntil: -Infinity,
     sources: [],
     asked: NO_PEER,
+    heldSince: NEVER,
     prunedAt: -Infinity,
     sourcelessAt: NEVER,
     postponedAt: NEVER,
+    isUrgent: false,
     hasPublisherEnded: false,
     hasAskedAround: false,
   };

@@ -51,7 +51,10 @@ export class StreamHandOvers {
     this.#grafts = grafts;
     this.#streams = streams;
     this.multicasts = new AckedMulticasts(peers, {
-      isBusy: (peer, context) => queues.isBusy(peer, context),
+      graceMs: (peer, context) => {
+        const isPaced = streams.get(queues.latestStreamOf(peer))?.isPaced !== false;
+        return queues.graceMs(peer, isPaced, context);
+      },
       // A node forwards the multicast even if it has closed the topic.
       treeOf: ({ stream }) => {
         return groupTree(directory, "topic", stream.topic);

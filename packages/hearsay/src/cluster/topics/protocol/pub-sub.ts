@@ -525,6 +525,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (position > stream.head + 1) {
       effects.drop("afterGap");
       const last = { head: position + count - 1, number: number + count - 1, ageMs };
+      // The rest of the parent's log would be dropped too, and would compete with the answer.
+      if (message.isTree && grafts.readsHeld(stream.name.id)) {
+        effects.post(peer, { type: "pruneStream", id: stream.name.id });
+      }
       return grafts.onAnnounced(stream, last, peer, 0, now);
     }
     const publishedAt = (now - ageMs) as Instant;
@@ -647,7 +651,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (edge.isTree) {
       stream.treeReach = edge.reach;
       if (stream.grafted === peer) stream.grafted = NO_PEER;
-      else grafts.prune(stream, context);
+      else if (hasBatch || !grafts.readsHeld(stream.name.id)) grafts.prune(stream, context);
     } else if (peer === stream.grafted) stream.graftReach = edge.reach;
     if (stream.grafted === NO_PEER) stream.graftReach = 0;
     if (Math.max(stream.treeReach, stream.graftReach) === before) return;

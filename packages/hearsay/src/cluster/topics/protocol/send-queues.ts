@@ -17,7 +17,6 @@ import {
   ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
-import { SILENT_WITHIN_MS } from "../../../core/multicast/acked-multicasts.ts";
 import type { PubSubContext, PubSubMessage } from "./wire.ts";
 
 /**
@@ -62,6 +61,8 @@ interface TopicSendQueue {
   input: number;
   /** The id of the stream of the latest batch that was posted, or -1. */
   latest: number;
+  /** Whether a batch was posted since the session was last seen with nothing in flight. */
+  hasBatch: boolean;
   fullAt: number;
   /** The latest time at which the queue was still being read although it had long been full. */
   crawledAt: number;
@@ -90,17 +91,18 @@ export class TopicSendQueues {
   }
 
   /**
-   * Returns whether a peer is reading a backlog. A slow line drops packets, so a peer on such a line
-   * may pause for as long as any responsive subscriber.
+   * Returns how long a multicast tolerates a pause of this peer. A slow line drops packets, so a
+   * peer on such a line may pause for as long as any responsive subscriber. A stream that is not
+   * paced waits for progress only on a line that is known to be slow.
    */
-  isBusy(peer: PeerId, { now, effects }: PubSubContext): boolean {
-    const queue = this.queues.get(peer);
-    if (queue === undefined || queue.state === "down") return false;
-    const since = effects.silentSince?.(peer) ?? NEVER;
-    if (since === NEVER || now - since >= UNRESPONSIVE_MS) return false;
-    if (now - queue.crawledAt < OUTAGE_MS) return true;
-    if (now < since && (effects.fullBytes?.(peer) ?? Infinity) < SEND_QUEUE_BYTES) return true;
-    return now - (effects.receivedAt?.(peer) ?? -Infinity) < SILENT_WITHIN_MS;
+  graceMs(peer: PeerId, isPaced: boolean, { now, effects }: PubSubContext): number | undefined {
+    if (now - (this.queues.get(peer)?.crawledAt ?? -Infinity) < OUTAGE_MS) return UNRESPONSIVE_MS;
+    return isPaced || (effects.fullBytes?.(peer) ?? Infinity) < SEND_QUEUE_BYTES ? 0 : undefined;
+  }
+
+  /** Returns whether data is in flight to a peer, unless it is known to be only announcements. */
+  hasDataInFlight(peer: PeerId, { effects }: PubSubContext): boolean {
+    return this.queues.get(peer)?.hasBatch !== false && effects.silentSince?.(peer) !== NEVER;
   }
 
   latestStreamOf(peer: PeerId): number {
@@ -120,8 +122,10 @@ export class TopicSendQueues {
   }
 
   /** Posts a message to a member, even if its queue is full. */
-  post(peer: PeerId, message: PubSubMessage, bytes: number, { effects }: PubSubContext): void {
+  post(peer: PeerId, message: PubSubMessage, bytes: number, context: PubSubContext): void {
+    const { effects } = context;
     const queue = this.#queueOf(peer);
+    queue.hasBatch = message.type === "run" || this.hasDataInFlight(peer, context);
     effects.post(peer, message);
     if (queue.input !== this.input) queue.room = effects.fullBytes?.(peer) ?? SEND_QUEUE_BYTES;
     queue.room -= MESSAGE_BYTES + bytes;
@@ -200,6 +204,7 @@ export class TopicSendQueues {
         room: 0,
         input: -1,
         latest: -1,
+        hasBatch: false,
         fullAt: 0,
         crawledAt: -Infinity,
       };

@@ -3,7 +3,7 @@
  * detour helps only in the second case. In the first case, each detour adds a copy to the slow line.
  * @module
  */
-import { CONVERGENCE_MS, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { CONVERGENCE_MS, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
 import type { PeerId } from "../../../core/kernel/index.ts";
 import { feedOf } from "./eager-push.ts";
 import { SEND_QUEUE_BYTES } from "./send-queues.ts";
@@ -17,12 +17,17 @@ import type { PubSubContext } from "./wire.ts";
  */
 export function isOwnLineSlow({ feeds, isPaced }: TopicStream, context: PubSubContext): boolean {
   if (feeds.length === 1 && !isPaced) return false;
-  if (!feeds.some(({ peer }) => isCrawling(peer, context))) return false;
-  // A full line drops packets, so some of its sessions pause while others make progress.
-  return feeds.every(({ peer }) => {
-    const since = context.effects.silentSince?.(peer) ?? NEVER;
-    return hasSmallWindow(peer, context) && context.now - since < CONVERGENCE_MS;
+  const { now, effects } = context;
+  const silences = feeds.map(({ peer }) => {
+    // A window that was measured on a faster line shrinks only with the next acknowledgement.
+    const isSlow = hasSmallWindow(peer, context) || (feeds.length > 1 && isStarved(peer, context));
+    return isSlow ? (effects.silentSince?.(peer) ?? NEVER) : -Infinity;
   });
+  // A full line drops packets, so some of its sessions pause while others make progress.
+  return (
+    silences.some((since) => since !== NEVER && since > now) &&
+    silences.every((since) => now - since < CONVERGENCE_MS)
+  );
 }
 
 /** Returns whether a peer receives a stream more slowly than the other receivers do. */
@@ -41,6 +46,12 @@ export function lagsBehind(stream: TopicStream, peer: PeerId, context: PubSubCon
 function isCrawling(peer: PeerId, context: PubSubContext): boolean {
   const since = context.effects.silentSince?.(peer) ?? NEVER;
   return since !== NEVER && since > context.now && hasSmallWindow(peer, context);
+}
+
+/** Returns whether a peer owes an acknowledgement, and has sent nothing for a round trip. */
+function isStarved(peer: PeerId, { now, effects }: PubSubContext): boolean {
+  if ((effects.silentSince?.(peer) ?? NEVER) === NEVER) return false;
+  return now - (effects.receivedAt?.(peer) ?? now) > ROUND_TRIP_MS;
 }
 
 function hasSmallWindow(peer: PeerId, { effects }: PubSubContext): boolean {

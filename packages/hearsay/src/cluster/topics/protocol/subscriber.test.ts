@@ -118,6 +118,13 @@ describe("a batch", () => {
     node.batch(5, 1, { isTree: false, reach: 25, payloads: packed(1, 20_000) });
     expect(node.take(/:/)).toEqual(["1: have 1 reach 10", "2: batch 1 reach 5"]);
   });
+
+  test("that is large and late is only announced, although announcements are in flight", () => {
+    const node = subscriber([1]).batch(5, 1).have(5, 1, { isTree: true, reach: 15 });
+    node.silence(1).clear().transferMs = 1000;
+    node.batch(5, 2, { reach: 15, payloads: packed(1, 20_000) });
+    expect(node.take(/:/)).toEqual(["1: have 2 reach 5"]);
+  });
 });
 
 describe("edges", () => {
@@ -415,5 +422,24 @@ describe("a message that travels by flood, rumor or mail", () => {
     for (let number = 1; number <= count; number++) arrive(node, number);
     node.batch(9, 1, { number: 16_384, count: 2, payloads: undefined });
     expect(node.timeline(9000)).toEqual(lost);
+  });
+});
+
+describe("a subscriber that is a whole log behind its parent", () => {
+  const behind = (more = {}) =>
+    subscriber().batch(5, 1, more).have(6, 9, { waitMs: 300 }).clear().gone(5, 4);
+
+  test("asks the publisher first, unless the pace is fastest", () => {
+    expect(behind().take(/graft/)).toEqual([`${PUBLISHER}: graft 2`]);
+    expect(behind({ isUnpaced: true }).take(/graft/)).toEqual(["6: graft 2"]);
+  });
+
+  test("stops the parent's batches, and keeps the graft", () => {
+    const node = behind().clear().batch(5, 5).have(5, 9, { isTree: true });
+    expect(node.take(/prune|graft/)).toEqual(["5: prune"]);
+  });
+
+  test("asks another source when the publisher has been silent for 5 s", () => {
+    expect(behind().timeline(5500, /graft/)).toEqual(["@5000 6: graft 2"]);
   });
 });
