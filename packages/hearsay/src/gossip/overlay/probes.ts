@@ -79,6 +79,8 @@ const BUSY_MS = 500;
  * even if they are in separate overlays, and the contact does not become a hub.
  */
 export class Referrals {
+  /** The time of the latest probe. @internal */
+  probedAt: number = -Infinity;
   readonly #self: ZonedEntry;
   /** The senders of recent probes, ordered from the oldest to the newest probe. */
   private readonly visitors: { readonly entry: ZonedEntry; readonly at: Instant }[] = [];
@@ -88,6 +90,7 @@ export class Referrals {
   }
 
   answer({ number, sender, target }: ContactProbe, now: Instant, rng: Rng): ProbeReply {
+    this.probedAt = now;
     const { visitors } = this;
     while (now - (visitors[0]?.at ?? now) > VISITOR_MS) visitors.shift();
     const referrals = new Set<ZonedEntry>();

@@ -6,7 +6,7 @@
  * process answers at its address. After any other failure, the peer may still be running.
  * @module
  */
-import { OUTAGE_MS } from "../../core/kernel/index.ts";
+import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type {
   Address,
   Instant,
@@ -40,6 +40,8 @@ interface KnownPeersOptions {
   readonly view: { readonly members: readonly PeerId[] };
   /** The peers that the overlay knows outside its view. */
   readonly remembered: () => readonly RememberedPeer[];
+  /** When another node last probed this node. */
+  readonly probedAt?: () => number;
   readonly findings: () => SeedFindings;
 }
 
@@ -50,6 +52,9 @@ type Notifier = Pick<TenantEffects, "notify">;
  * limit, the oldest sender is forgotten.
  */
 const MAX_REQUESTERS = 32;
+
+/** The time that a running node gets to join a restarted seed that it has found. */
+const CALLER_JOIN_MS = 5 * RESPONSE_MS;
 
 export class KnownPeers {
   readonly departures: Departures = new Departures();
@@ -85,7 +90,11 @@ export class KnownPeers {
 
   /** Whether a running cluster may still find this node, so that no map counts as new yet. */
   awaitsCall(now: Instant): boolean {
-    return now < (this.#options.findings().awaitsCallUntil ?? -Infinity);
+    const { findings, probedAt } = this.#options;
+    const until = findings().awaitsCallUntil ?? -Infinity;
+    if (now < until) return true;
+    // A probe is a call, but its sender needs several more round trips to join.
+    return now < Math.min(until, probedAt?.() ?? -Infinity) + CALLER_JOIN_MS && !this.hasPeer();
   }
 
   /**

@@ -184,6 +184,11 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     return this.view.ageOf(peer);
   }
 
+  /** When another node last probed this node. @internal */
+  get probedAt(): number {
+    return this.referrals.probedAt;
+  }
+
   /** All known peers outside the view. @internal */
   get remembered(): RememberedPeer[] {
     return this.contacts.remembered;

@@ -53,6 +53,23 @@ describe.for(["createNode", "createGossip"] as const)("with %s", (kind) => {
     });
   });
 
+  test.for([
+    ["close", 0],
+    ["close", 500],
+    ["crash", 0],
+    ["crash", 2000],
+  ] as const)("so has a seed that is 300 ms away, after a %s and %i ms", async ([end, pauseMs]) => {
+    const { cluster, read, fill } = scene();
+    await cluster.run(async () => {
+      const seed = await fill("abc");
+      cluster.links.setLatency(300);
+      await cluster.sleep("10s");
+      await (end === "close" ? seed.close() : cluster.kill("a"));
+      await cluster.sleep(pauseMs);
+      expect((await read("a")).price).toBe(3);
+    });
+  });
+
   test("a node that joins a restarted seed without the map has the data", async () => {
     const { cluster, start, read, fill } = scene();
     await cluster.run(async () => {

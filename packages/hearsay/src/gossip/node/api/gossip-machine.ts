@@ -329,7 +329,12 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     kept: (id) => reliable.log.get(id),
   });
   const view = overlay.active;
-  const known = new KnownPeers({ ...common, view, remembered: () => overlay.remembered });
+  const known = new KnownPeers({
+    ...common,
+    view,
+    remembered: () => overlay.remembered,
+    probedAt: () => overlay.probedAt,
+  });
   const reliable = new ReliableBroadcast(plumtree, {
     ...common,
     view,
@@ -357,7 +362,12 @@ function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs):
     frameBytes,
     config: configs.rumor,
   });
-  const known = new KnownPeers({ ...common, view, remembered: () => view.remembered });
+  const known = new KnownPeers({
+    ...common,
+    view,
+    remembered: () => view.remembered,
+    probedAt: () => view.probedAt,
+  });
   const reliable = new ReliableBroadcast(rumor, {
     ...common,
     view,
