@@ -194,7 +194,9 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     const graceMs = this.#dependencies.graceMs?.(peer, context);
     const since = effects.silentSince?.(peer) ?? NEVER;
     if (graceMs !== undefined && since !== NEVER) {
-      const silentAt = later(since, this.#timing.probeMs + graceMs);
+      // A distant receiver is not silent, or its subtree would be tried one member after the other.
+      const waitMs = Math.max(this.#timing.probeMs + graceMs, effects.responseMs?.(peer) ?? 0);
+      const silentAt = later(since, waitMs);
       if (silentAt > now) return this.timers.set(peer, silentAt);
     }
     receiver.isSilent = true;

@@ -126,3 +126,16 @@ test("map.close() waits as long as its hand-over makes progress", () => {
     expect([successor.isComplete, troubles]).toEqual([true, []]);
   });
 });
+
+test("among 30 members that are 300 ms apart, a node's first map is ready within 8 s", async () => {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [300, 300] } });
+  await cluster.run(async () => {
+    const [holder, opener] = await cluster.form(Array.from({ length: 30 }, (_, i) => `n${i}`));
+    await holder!.map("m").set("k", 1);
+    await cluster.sleep("30s");
+    const startedAt = cluster.now();
+    await opener!.map("m").ready();
+    expect(opener!.map("m").get("k")).toBe(1);
+    expect(cluster.now() - startedAt).toBeLessThan(8000);
+  });
+});
