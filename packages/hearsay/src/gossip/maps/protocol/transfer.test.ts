@@ -52,7 +52,7 @@ test("the latest 64 pipelines are kept for a minute, each for one message of its
   const transfer = new Transfer();
   const take = (id: number, peer = "bob") => transfer.takePipeline(peer, id)?.id;
   for (let id = 0; id <= 64; id++)
-    transfer.keepPipeline("bob", new Pipeline(id, new RangeBacklog(), false, at(id)), at(id));
+    transfer.keepPipeline("bob", new Pipeline(id, new RangeBacklog(), id, at(id)), at(id));
   expect([take(0), take(1, "cee"), take(1), take(1)]).toEqual([undefined, undefined, 1, undefined]);
   transfer.prune(at(60_010));
   expect([take(10), take(11)]).toEqual([undefined, 11]);
