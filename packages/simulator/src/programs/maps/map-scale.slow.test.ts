@@ -127,10 +127,14 @@ describe.each([10, NODES])("among %i holders", (count) => {
 
 test("opening a map on all nodes, a partition and a deployment cost each node a bounded rate", () =>
   scenario(NODES, false, async ({ cluster, nodes, meter }) => {
-    const opening = await meter.during(() => open(nodes));
-    // Each node gets a multicast from each member, and acknowledges it.
+    // A whole second includes the delayed acknowledgements, however soon the maps are ready.
+    const opening = await meter.during(() => Promise.all([open(nodes), cluster.sleep("1s")]));
+    // Each node gets a multicast from each member, and acknowledges it. Each link of its tree costs
+    // a connection, and the two sides of its session each end with an acknowledgement. The first
+    // copy may need another connection.
+    const connectionPackets = TREE_LEVELS * (CONNECTION_PACKETS + 2) + CONNECTION_PACKETS;
     expect(opening.packets / NODES).toBeLessThan(
-      DATAGRAMS_PER_SECOND + 2 * NODES + TREE_LEVELS * CONNECTION_PACKETS,
+      DATAGRAMS_PER_SECOND + 2 * NODES + connectionPackets,
     );
     const links = nodes.reduce((sum, node) => sum + node.stats().links, 0) / NODES;
     expect(links).toBeLessThan(3 * Math.log2(NODES));
