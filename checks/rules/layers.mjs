@@ -72,6 +72,7 @@ const PARTS = {
       "crdt",
       "scuttlebutt/protocol",
       "aggregation/protocol",
+      "topic/protocol",
     ],
     ["random-links", "peer-sampling", "peer-finder", "ordering", "repair", "maps/protocol"],
     [

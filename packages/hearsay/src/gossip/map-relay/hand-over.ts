@@ -74,7 +74,7 @@ export class MapHandOver {
     const further = this.#candidates(favourite).slice(0, this.#countDue(pending, context));
     for (const peer of further) this.asked.add(peer);
     if (further.length > 0)
-      this.nextAt = later(context.now, this.intervalMs * 2 ** (this.asked.size - 1));
+      this.nextAt = later(context.now, this.intervalMs * (1 << Math.min(this.asked.size - 1, 30)));
     for (const store of pending) {
       const { version, answers } = this.#requestOf(store);
       for (const peer of this.asked) {

@@ -36,15 +36,12 @@ import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
 import { checkPayload } from "../../../runtime/encoding/payload.ts";
 import type { BroadcastTenants } from "./broadcast-tenants.ts";
-import type {
-  Delivery,
-  Pace,
-  ResolvedTopicOptions,
-} from "../../../gossip/topic/api/topic-options.ts";
+import type { Delivery, ResolvedTopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import { publicationOverflow } from "../../../gossip/topic/api/topic-limits.ts";
 import type { Directory } from "../../directory/index.ts";
 import type { Skipped } from "../../../gossip/ordering/index.ts";
 import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { Pace } from "../../../gossip/topic/protocol/pace.ts";
 
 interface RunningTopics extends RunningMachine {
   readonly epoch: number;

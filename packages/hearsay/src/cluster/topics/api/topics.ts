@@ -23,7 +23,7 @@ import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { Publications, soon } from "./publications.ts";
 import type { TopicNode, TopicsHost } from "./publications.ts";
-import type { ReadersBehind } from "../../../gossip/topic/api/readers.ts";
+import type { ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
 import { Topic } from "../../../gossip/topic/api/topic.ts";
 import type { TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
 import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";

@@ -3,8 +3,7 @@
  * @module
  */
 import type { Traced } from "../../../core/codec/index.ts";
-import type { ReadersBehind } from "../../../gossip/topic/api/readers.ts";
-import type { Pace } from "../../../gossip/topic/api/topic-options.ts";
+import type { Pace, ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
 
 /** Consecutively numbered messages of one publisher on one topic. */
 export interface TopicMessages {

@@ -12,7 +12,7 @@
  * @module
  */
 import type { DirectoryView } from "../../../core/kernel/index.ts";
-import type { Pace } from "../../../gossip/topic/api/topic-options.ts";
+import type { Pace } from "../../../gossip/topic/protocol/pace.ts";
 import type { StreamHandOvers } from "./hand-overs.ts";
 import { SEND_QUEUE_BYTES } from "./send-queues.ts";
 import type { TopicSendQueues } from "./send-queues.ts";

@@ -39,7 +39,7 @@ import type {
   TenantWire,
 } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
-import type { Pace } from "../../../gossip/topic/api/topic-options.ts";
+import type { Pace } from "../../../gossip/topic/protocol/pace.ts";
 import { EagerPush, feedOf } from "./eager-push.ts";
 import type {
   MessagesLost,

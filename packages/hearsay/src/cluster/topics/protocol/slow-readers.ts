@@ -8,7 +8,7 @@
  */
 import { CONVERGENCE_MS, earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
-import type { ReadersBehind } from "../../../gossip/topic/api/readers.ts";
+import type { ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
 import type { PubSubContext, ReadersMessage, StreamName } from "./wire.ts";
 
 const LEASE_MS = CONVERGENCE_MS;

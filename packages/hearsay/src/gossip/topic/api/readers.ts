@@ -10,6 +10,7 @@
  */
 import { CONVERGENCE_MS, LazySet, OUTAGE_MS, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
+import type { ReadersBehind } from "../protocol/pace.ts";
 
 /**
  * The unfinished messages, in bytes, at which a reader of a topic asks the publishers to wait. Each
@@ -36,9 +37,6 @@ const UNRESPONSIVE_MS = CONVERGENCE_MS;
  * new request would stall the program again.
  */
 const REST_MS = OUTAGE_MS;
-
-/** How many of a node's readers of one topic are far behind. */
-export type ReadersBehind = "none" | "some" | "all";
 
 interface Timers {
   readonly clock: { now(): number };

@@ -17,6 +17,7 @@ import { isSameEncoding } from "../../../runtime/schemas/schema-encoding.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
+import type { Pace } from "../protocol/pace.ts";
 
 /** Options of `node.topic`. */
 export interface TopicOptions<T> {
@@ -129,6 +130,3 @@ export function checkTopicName(name: unknown): void {
  * docs/topics.md.
  */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";
-
-/** The subscriber whose speed a publisher follows; see docs/topics.md. */
-export type Pace = "slowest" | "fastest";

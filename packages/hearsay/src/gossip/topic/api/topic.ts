@@ -36,7 +36,7 @@ import { decodeWith } from "../../../runtime/encoding/topic-encoding.ts";
 import { EarlyMessages, MAX_EARLY_BYTES, MAX_EARLY_MS } from "./early-messages.ts";
 import { HandlerCalls } from "./handler-calls.ts";
 import { Readers } from "./readers.ts";
-import type { ReadersBehind } from "./readers.ts";
+import type { ReadersBehind } from "../protocol/pace.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { activeTrace, withinTrace } from "../../../runtime/options/tracing.ts";
