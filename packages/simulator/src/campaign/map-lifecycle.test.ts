@@ -55,6 +55,8 @@ const EARLY_EXPIRY = 199;
 const JOINT_IMPORT = 498;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
 const SPARE_TAKEN_OVER = [5_100_293, 5_100_541, 5_100_803, 5_100_807, 5_100_832];
+/** With this seed, a new replica meets a closing replica that has missed the latest write. */
+const CLOSING_SOURCE = 5_310_356;
 
 test.each(
   seeds(24, 1000, [
@@ -66,6 +68,7 @@ test.each(
     EARLY_EXPIRY,
     JOINT_IMPORT,
     ...SPARE_TAKEN_OVER,
+    CLOSING_SOURCE,
   ]),
 )("the history of seed %i keeps all guarantees", (seed) => {
   return expectGuarantees(planLifecycle(seed));

@@ -221,6 +221,13 @@ export class Searches {
     return state.comparison !== "none" || state.tries <= THOROUGH_EVERY;
   }
 
+  /** Whether the search is copying a complete replica, and this peer is not among its sources. */
+  copiesOtherThan(store: string, peer: PeerId): boolean {
+    const state = this.states.get(store);
+    if (state === undefined || state.comparison === "none") return false;
+    return state.answers.get(peer)?.state !== "complete";
+  }
+
   /** Whether the store does not know yet which replica has the contents. */
   isUndecided(store: string): boolean {
     return this.has(store) && this.states.get(store)?.phase !== "loading";

@@ -11,6 +11,7 @@ test.for([
   ["different", "comparing pull pulled accept complete"],
   ["equal due", "comparing pull pulled accept complete"],
   ["equal searching", "searching pull pulled accept compare complete"],
+  ["equal searching copying", "searching pull pulled accept complete"],
 ] as const)("a store that is %s: %s", ([facts, expected]) => {
   const log: string[] = [];
   const is = (fact: string) => () => facts.includes(fact);
@@ -37,7 +38,7 @@ test.for([
       inflow: { expect() {} },
       compare: note("compare"),
     } as never,
-    { awaitsRows: () => false } as never,
+    { awaitsRows: () => false, copiesOtherThan: is("copying") } as never,
   );
   const post = (_: PeerId, { state }: { state: string }) => log.push(state);
   const context = { now: 0, effects: { post } } as never;
