@@ -51,7 +51,8 @@ export class LifecycleInstance {
   isObserved = true;
   /** Remains after `map.close()`, because programs also call closed maps. */
   #handle: Handle | undefined;
-  #hasLeft = false;
+  /** Whether no member can take over what this instance writes from now on. */
+  isStranded = false;
   #mapClose: PublicCall | undefined;
   #destruction: SeenDestruction | undefined;
   readonly #calls: PublicCall[] = [];
@@ -184,7 +185,7 @@ export class LifecycleInstance {
       value: verb === "delete" ? undefined : id,
       lifeMs: verb in LIVES_MS ? LIVES_MS[verb as keyof typeof LIVES_MS] : Infinity,
       call,
-      isOrphaned: this.#hasLeft,
+      isOrphaned: this.isStranded,
     });
     return true;
   }
@@ -211,7 +212,7 @@ export class LifecycleInstance {
 
   leave(): void {
     this.state = "left";
-    this.#hasLeft = true;
+    this.isStranded = true;
     this.#call("leave", "", () => this.node.leave());
   }
 

@@ -208,8 +208,13 @@ class Operator {
     // The data may be only on the disk of a machine that is down.
     if (this.#plan.isCareful && this.#ready.length === 0 && !this.#areAllRunning) return false;
     const { name } = instance.node;
-    if (this.#ready.length === 0 && this.#lacksLastReplica(name, together))
+    if (this.#ready.length === 0 && this.#lacksLastReplica(name, together)) {
+      const isTaking = this.#history.calls.some(
+        ({ method, outcome }) => method === "take" && outcome === "pending",
+      );
+      if (this.#plan.isCareful && isTaking) return false;
       this.#areTokensValid = false;
+    }
     this.#closedMs.delete(name);
     instance.open(this.#ready, () => this.#keptKeys(), this.#plant);
     this.#changedMs = this.#cluster.now();
@@ -355,6 +360,8 @@ class Operator {
     // An instance that has just started may not be a member yet.
     const hasSuccessor = running.some((one) => one.replica || now - one.startedMs >= FAILOVER_MS);
     if (!isCrash && (this.#hasDisks || hasSuccessor)) return;
+    if (!hasSuccessor && !this.#hasDisks)
+      for (const one of all) one.isStranded ||= one.state === "closing";
     const isCalm =
       running.length === all.length - 1 &&
       now - this.#changedMs >= CALM_MS &&
