@@ -37,7 +37,7 @@ const AGREEMENT = `
   replicated-state.ts quorums.ts recent-entries.ts timing.ts instance-list.ts seed-list.ts lost-seeds.ts lost-majority.ts limits.ts wire.ts
   relayed-witnesses.ts claim-table.ts cluster-state.ts events.ts leader-state.ts ring-state.ts
   consensus recovery grants arbiter group
-  ring-inputs.ts agreement.ts index.ts`
+  bundler.ts ring-inputs.ts agreement.ts index.ts`
   .trim()
   .split(/\s+/u);
 

@@ -6,6 +6,7 @@
  * its decisions to the layers above.
  *
  *     agreement, ring-inputs    the protocol of a node, and the inputs of one ring
+ *     bundler                   one message for the heartbeats of several rings
  *     group/                    candidate, leader and follower, which connect the folders below;
  *                               start at `roles.ts`
  *     arbiter/                  a store outside the cluster that replaces quorums

@@ -36,6 +36,11 @@ export const MAX_RECORDED_TICK_BYTES: number = 32 << 10;
  */
 export const MAX_GROUP_BYTES = 256;
 /**
+ * The maximum number of heartbeats, or of their answers, in one message. A node with more rings
+ * sends several messages.
+ */
+export const MAX_BUNDLED = 1024;
+/**
  * The maximum number of updated keys of a map that not all of the map's replicas have stored yet.
  * Beyond the limit, updates with a policy wait. The limit equals `MAX_GRANTS`.
  */

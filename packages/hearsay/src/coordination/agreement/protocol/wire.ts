@@ -5,6 +5,7 @@
  *     candidate     canvass (pre-vote, then vote) ──▶ ◀── status
  *     leader        announce ──▶ ◀── enrol, then wish, claim, release
  *                   publish, heartbeat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
+ *                   heartbeats of several rings ──▶ ◀── answers
  *     any member    notice of a leader ──▶ ◀── noticed
  *                   dormant ──▶
  *                   ticks ──▶
@@ -28,7 +29,13 @@ import type {
   ReplicatedRecord,
 } from "./replicated-state.ts";
 import type { MemberProcess, ViewMember } from "./replicated-state.ts";
-import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
+import {
+  MAX_BUNDLED,
+  MAX_CLAIM_KEY_BYTES,
+  MAX_CLAIMS,
+  MAX_GRANTS,
+  MAX_GROUP_BYTES,
+} from "./limits.ts";
 
 export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
 
@@ -254,6 +261,8 @@ export interface RingRegistration extends OfTerm<"enrol"> {
   readonly claims: readonly ReportedClaim[];
   /** See `RingState.ticks`. */
   readonly ticks: readonly Grant[];
+  /** Whether the sender understands a `Bundle`. Version 0.8 does not. */
+  readonly readsBundles?: boolean | undefined;
 }
 
 /** The leader that has a read lease. See `read-lease.ts`. */
@@ -400,8 +409,17 @@ export interface TickTransfer extends OfRing<"ticks"> {
   readonly forMs: number;
 }
 
+interface BundleOf<Type extends string, Part> {
+  readonly type: Type;
+  readonly parts: readonly Omit<Part, "type">[];
+}
+
+/** Messages of several rings to the same member. See `bundler.ts`. */
+export type Bundle = BundleOf<"heartbeats", RingHeartbeat> | BundleOf<"answers", Accepted>;
+
 export type AgreementMessage =
   | RingMessage
+  | Bundle
   | TickTransfer
   | Dismiss
   | Dismissed
@@ -548,6 +566,22 @@ const notice = record<Notice>({
 });
 const holder = record<LeaseHolder>({ run: count, process: name, graceMs: count });
 const place = int(0, WHOLE_RING);
+const heartbeat = {
+  ...head,
+  round: count,
+  stamp: optional(float64()),
+  version: count,
+  leaseMs: count,
+  graceMs: count,
+  read: optional(record<LeaseRequest>({ stamp: float64(), holder })),
+};
+const accepted = {
+  ...head,
+  version: count,
+  round: count,
+  stamp: float64(),
+  readStamp: optional(float64()),
+};
 
 const channel = AGREEMENT_CHANNEL;
 
@@ -615,6 +649,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     stamp: float64(),
     claims: list(claim, MAX_CLAIMS),
     ticks: list(grant, MAX_GRANTS),
+    readsBundles: optional(bool()),
   }),
   channelMessage<SettingsMessage>(channel, 36, "wish", { ...head, settings }),
   channelMessage<ClaimMessage>(channel, 37, "claim", { ...head, claim }),
@@ -629,22 +664,8 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     version: count,
     isPriorOnly: bool(),
   }),
-  channelMessage<RingHeartbeat>(channel, 41, "heartbeat", {
-    ...head,
-    round: count,
-    stamp: optional(float64()),
-    version: count,
-    leaseMs: count,
-    graceMs: count,
-    read: optional(record<LeaseRequest>({ stamp: float64(), holder })),
-  }),
-  channelMessage<Accepted>(channel, 42, "accepted", {
-    ...head,
-    version: count,
-    round: count,
-    stamp: float64(),
-    readStamp: optional(float64()),
-  }),
+  channelMessage<RingHeartbeat>(channel, 41, "heartbeat", heartbeat),
+  channelMessage<Accepted>(channel, 42, "accepted", accepted),
   channelMessage<OfTerm<"takeOver">>(channel, 43, "takeOver", head),
   channelMessage<OfTerm<"farewell">>(channel, 44, "farewell", head),
   channelMessage<Dismiss>(channel, 45, "dismiss", { id: count, name }),
@@ -662,6 +683,12 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     ring,
     ticks: list(grant, MAX_GRANTS),
     forMs: count,
+  }),
+  channelMessage<BundleOf<"heartbeats", RingHeartbeat>>(channel, 58, "heartbeats", {
+    parts: list(record<Omit<RingHeartbeat, "type">>(heartbeat), MAX_BUNDLED),
+  }),
+  channelMessage<BundleOf<"answers", Accepted>>(channel, 59, "answers", {
+    parts: list(record<Omit<Accepted, "type">>(accepted), MAX_BUNDLED),
   }),
 ];
 

@@ -172,7 +172,7 @@ test.for([
   ["arbiter", false, [620, 1120, 1620, 2120, 2620]],
   ["majority", true, [620, 1120, 1620, 2120, 2620]],
 ] as const)(
-  "only rings of the database align their heartbeats, in small steps: %s, %s",
+  "a single ring aligns its heartbeats only with the database, in small steps: %s, %s",
   ([rule, claimsRows, expected]) => {
     const step = new LedRing(rule);
     const { lead } = step;
@@ -180,6 +180,25 @@ test.for([
     lead.heartbeatAt = 120 as Instant;
     const times = expected.map(() => {
       lead.unconfirmedHeartbeats = 0;
+      sendHeartbeats(step.at(lead.heartbeatAt), lead);
+      return lead.heartbeatAt;
+    });
+    expect(times).toEqual(expected);
+  },
+);
+
+test.for([
+  ["confirmed", true, [570, 1020, 1500, 2000]],
+  ["unconfirmed", false, [620, 1120, 1620, 2120]],
+] as const)(
+  "one of several rings aligns its heartbeats only after a confirmed round: %s",
+  ([, isConfirmed, expected]) => {
+    const step = new LedRing();
+    const { lead } = step;
+    step.cluster.beatingRings.add("r").add("other");
+    Object.assign(lead, { heartbeatAt: 120, round: 1, confirmedRound: 0 });
+    const times = expected.map(() => {
+      if (isConfirmed) lead.confirmedRound = lead.round;
       sendHeartbeats(step.at(lead.heartbeatAt), lead);
       return lead.heartbeatAt;
     });

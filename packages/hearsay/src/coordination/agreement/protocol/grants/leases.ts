@@ -30,7 +30,7 @@ export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | 
   if (now < earlier(lead.heartbeatAt, lead.extraRoundAt)) return "continue";
   if (now >= lead.heartbeatAt) {
     if (state.unconfirmedHeartbeats++ > SILENT_HEARTBEATS) return "resign";
-    state.heartbeatAt = nextHeartbeatAt(step);
+    state.heartbeatAt = nextHeartbeatAt(step, lead);
     state.heartbeats++;
     if (lead.readHeartbeats > 0) state.readHeartbeats--;
     markDue(lead);
@@ -110,12 +110,17 @@ export function forgetEndedLeases(lead: LeaderState, now: Instant): void {
 }
 
 /**
- * Rings whose arbiter is the node's database align their heartbeats to multiples of the interval,
- * so that their swaps share one SQL statement. They shift in small steps, because timeouts are
- * counted in heartbeats.
+ * The rings that a node leads align their heartbeats to multiples of the interval, so that they
+ * share one message to each member, and one SQL statement if the node's database is their arbiter.
+ * Timeouts are counted in heartbeats, so a ring shifts in small steps. Without the database, it
+ * does not shift while a round is unconfirmed.
  */
-function nextHeartbeatAt({ now, ring, timing: { heartbeatMs } }: RingStep): Instant {
-  if (ring.rule !== "arbiter" || !ring.claimsRows) return later(now, heartbeatMs);
+function nextHeartbeatAt({ now, ring, cluster, timing }: RingStep, lead: LeaderState): Instant {
+  const { heartbeatMs } = timing;
+  const sharesStatement = ring.rule === "arbiter" && ring.claimsRows;
+  const isConfirmed = lead.round > 0 && lead.confirmedRound === lead.round;
+  const sharesMessages = cluster.beatingRings.size > 1 && isConfirmed;
+  if (!sharesStatement && !sharesMessages) return later(now, heartbeatMs);
   const aligned = (Math.floor(now / heartbeatMs) + 1) * heartbeatMs;
   return Math.max(aligned, later(now, heartbeatMs - heartbeatMs / 10)) as Instant;
 }

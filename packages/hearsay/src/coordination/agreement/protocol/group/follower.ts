@@ -144,6 +144,7 @@ function register(step: RingStep, leader: string): void {
     stamp: step.now,
     claims,
     ticks,
+    readsBundles: true,
   });
 }
 
