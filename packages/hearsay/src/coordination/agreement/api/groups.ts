@@ -152,7 +152,7 @@ export class Groups implements Subsystem {
   open(name: string, options: ResolvedRingOptions, isDormant: boolean = !options.isStrict): Group {
     const { host, clock } = this;
     const { rule, isStrict } = options;
-    this.#sweep();
+    this.#forgetIfLeft(name);
     const before = this.#entries.get(name);
     const trouble: ReportTrouble = (error, lasting) => host.trouble(error, lasting);
     // A ring waits for a voter with a disk even after its exit, so the program must ask for that.
@@ -166,6 +166,10 @@ export class Groups implements Subsystem {
       (before?.arbiter ?? new ArbiterClient(name, choice, clock, this.#leaseMs, trouble, current));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
+    // A group that closes before the state machine has opened its ring gets no `ringLeft` event.
+    group.watch(() => {
+      if (group.isClosed && !this.#isClosed) this.#forgetIfLeft(name);
+    });
     if (this.#isClosed) group.close();
     else group.refresh();
     return group;
@@ -225,7 +229,7 @@ export class Groups implements Subsystem {
     this.isLeaving = true;
     for (const { group } of this.#entries.values()) group.close();
     this.command({ type: "leave" });
-    if (this.#inView.length > 0) return this.#left.wait();
+    if (this.#isInAnyView) return this.#left.wait();
     return this.#hasLeftAny || this.#keepsTicks ? Promise.resolve() : undefined;
   }
 
@@ -329,9 +333,17 @@ export class Groups implements Subsystem {
   }
 
   get #inView(): Group[] {
-    const agreement = this.host.running?.agreement;
     const groups = Array.from(this.#entries.values(), ({ group }) => group);
-    return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
+    return groups.filter(({ name }) => this.#isInView(name));
+  }
+
+  get #isInAnyView(): boolean {
+    for (const name of this.#entries.keys()) if (this.#isInView(name)) return true;
+    return false;
+  }
+
+  #isInView(name: string): boolean {
+    return this.host.running?.agreement.ring(name)?.isDormant === false;
   }
 
   #arbiterChoice({ policy, claimsRows }: ResolvedRingOptions): ArbiterChoice | undefined {
@@ -392,8 +404,8 @@ export class Groups implements Subsystem {
         });
       case "ringLeft":
         this.#hasLeftAny ||= event.wasAwake;
-        this.#sweep();
-        if (this.#inView.length === 0) this.#left.resolve();
+        this.#forgetIfLeft(ring);
+        if (this.#isClosed && !this.#isInAnyView) this.#left.resolve();
         return;
       case "ringMemoryLost":
         return this.host.trouble(memoryLost(event));
@@ -412,7 +424,7 @@ export class Groups implements Subsystem {
    * it.
    */
   #standBy(name: string, policy: string): void {
-    this.#sweep();
+    this.#forgetIfLeft(name);
     if (this.#entries.has(name) || (policy !== "majority" && policy !== "oldest")) return;
     const group = this.open(name, { ...resolveRingOptions({ policy }), locks: "standby" });
     const review = (): void => {
@@ -423,16 +435,15 @@ export class Groups implements Subsystem {
     group.watch(review);
   }
 
-  /** Forgets the groups that are closed and whose rings the state machine has left. */
-  #sweep(): void {
-    const agreement = this.host.running?.agreement;
-    for (const [name, { group, file, arbiter }] of this.#entries) {
-      if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
-      this.#entries.delete(name);
-      if (file !== undefined) this.#obsolete?.consider(name);
-      file?.end();
-      arbiter?.end();
-    }
+  /** Forgets a group if it is closed, and the state machine has left its ring. */
+  #forgetIfLeft(name: string): void {
+    const entry = this.#entries.get(name);
+    if (entry?.group.isClosed !== true || this.host.running?.agreement.ring(name) !== undefined)
+      return;
+    this.#entries.delete(name);
+    if (entry.file !== undefined) this.#obsolete?.consider(name);
+    entry.file?.end();
+    entry.arbiter?.end();
   }
 
   /**

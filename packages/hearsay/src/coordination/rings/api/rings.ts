@@ -102,7 +102,8 @@ export class Rings implements Subsystem {
   /** The ring of all members, which routes requests whose name has no open ring. */
   #defaultRing: Ring | undefined;
   #members: readonly MemberView[] | undefined;
-  #isRefreshDue = false;
+  /** The rings whose watchers the pending microtask notifies. */
+  #stale: Set<Ring> | undefined;
   /**
    * The error with which the node was stopped. Rings that are opened afterwards end with this
    * error.
@@ -249,8 +250,12 @@ export class Rings implements Subsystem {
 
   deliver(event: NodeEvent): boolean {
     if (event.type === "ringsDeclared") {
-      this.workers.review((event as RingsDeclared).names);
-      this.#changed();
+      const { names } = event as RingsDeclared;
+      this.workers.review(names);
+      for (const ring of names.flatMap((name) => this.find(name) ?? [])) {
+        ring.expire();
+        this.#refreshSoon(ring);
+      }
       return true;
     }
     if (event.type === "degradedChanged") this.#changed();
@@ -330,11 +335,15 @@ export class Rings implements Subsystem {
 
   #changed(): void {
     this.#invalidate();
-    if (this.#isRefreshDue || this.#open.size === 0) return;
-    this.#isRefreshDue = true;
+    for (const { ring } of this.#open.values()) this.#refreshSoon(ring);
+  }
+
+  #refreshSoon(ring: Ring): void {
+    if (this.#stale !== undefined) return void this.#stale.add(ring);
+    const stale = (this.#stale = new Set([ring]));
     void Promise.resolve().then(() => {
-      this.#isRefreshDue = false;
-      for (const { ring } of this.#open.values()) ring.refresh();
+      this.#stale = undefined;
+      for (const one of stale) one.refresh();
     });
   }
 
