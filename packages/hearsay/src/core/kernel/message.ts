@@ -28,7 +28,8 @@ export interface MessageType<M extends Message = Message> {
    */
   encodeInto(message: M, target: Uint8Array, offset: number): number;
   /**
-   * Decodes the body in `bytes[start, end)`, which excludes the prefix.
+   * Decodes the body in `bytes[start, end)`, which excludes the prefix. The bytes are valid only
+   * during the call, so the message must not contain a view of them.
    * @throws DecodeError when the bytes are not such a message
    */
   decode(bytes: Uint8Array, start: number, end: number): M;

@@ -110,8 +110,9 @@ export interface RecordSealer {
   /**
    * Returns the encrypted records for `plain`. If `plain` is empty, returns the record that ends
    * the stream.
+   * @param allocate returns the array for the result
    */
-  seal(plain: Uint8Array): Uint8Array;
+  seal(plain: Uint8Array, allocate?: (size: number) => Uint8Array): Uint8Array;
 }
 
 /** A stream whose methods do nothing. */

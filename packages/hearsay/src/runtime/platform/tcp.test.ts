@@ -303,6 +303,33 @@ describe("a stream that encrypts", () => {
     expect(other.received).toBe(7 + 11_010 + 5);
   });
 
+  test("does not reuse the buffer of a record that waits for a slow reader", async () => {
+    const { transport } = await bound();
+    const sockets: Socket[] = [];
+    const dialed = dial(transport, await unknownPeer((socket) => sockets.push(socket)));
+    await vi.waitFor(() => expect([dialed.events, sockets.length]).toEqual([["opened"], 1]));
+    const stream = dialed.stream as TransportStream;
+    const buffers = new Set<ArrayBufferLike>();
+    stream.sealWith?.({
+      seal(plain, allocate = (size) => new Uint8Array(size)) {
+        const sealed = allocate(plain.length);
+        sealed.set(plain);
+        buffers.add(sealed.buffer);
+        return sealed;
+      },
+    });
+    // The total exceeds what the system buffers for a peer that does not read.
+    const sent = Array.from({ length: 200 }, (_, i) => Buffer.alloc(60_000, i));
+    for (const bytes of sent) {
+      stream.write(bytes);
+      await turn();
+    }
+    expect(buffers.size).toBeLessThan(sent.length);
+    stream.finish();
+    const received = Buffer.concat(await (sockets[0] as Socket).toArray());
+    expect(received.equals(Buffer.concat(sent))).toBe(true);
+  });
+
   test("collects the writes of a whole event-loop iteration only while it is busy", async () => {
     const { records, write } = await sealing();
     write(1, 1, 1, 1);

@@ -2,7 +2,7 @@
  * Reassembles messages that were split into pieces, for all sessions of a node.
  * @module
  */
-import { NEVER } from "../../kernel/index.ts";
+import { borrowScratch, NEVER, returnScratch } from "../../kernel/index.ts";
 import type { Instant, PeerId } from "../../kernel/index.ts";
 import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { Piece } from "./wire.ts";
@@ -45,19 +45,23 @@ export class Reassembly {
     return NEVER;
   }
 
-  /** Returns the message if this piece completes it. */
+  /**
+   * Returns the message if this piece completes it. The message is either the piece's own bytes, or
+   * a borrowed array, which the caller should pass to `returnScratch` after decoding it.
+   */
   add(peer: PeerId, { flow, bytes, isLast }: Piece, since: Instant): Uint8Array | undefined {
     const flows = this.parts.size === 0 ? undefined : this.parts.get(peer);
     const parts = flows?.get(flow)?.parts;
     if (!isLast) {
-      this.#keep(peer, flow, bytes.slice(), since);
+      this.#keep(peer, flow, joined([bytes]), since);
       return undefined;
     }
     if (flows === undefined || parts === undefined) return bytes;
     flows.delete(flow);
     if (flows.size === 0) this.parts.delete(peer);
+    const message = joined([...parts, bytes]);
     this.#release(parts);
-    return joined([...parts, bytes]);
+    return message;
   }
 
   /** Discards a peer's incomplete messages when its session has ended. */
@@ -75,12 +79,16 @@ export class Reassembly {
   }
 
   #release(parts: readonly Uint8Array[]): void {
-    for (const part of parts) this.bytes -= BOOKKEEPING_BYTES + part.length;
+    for (const part of parts) {
+      this.bytes -= BOOKKEEPING_BYTES + part.length;
+      returnScratch(part);
+    }
   }
 }
 
+/** Copies the parts into a borrowed array. */
 function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
+  const whole = borrowScratch(parts.reduce((size, part) => size + part.length, 0));
   let at = 0;
   for (const part of parts) {
     whole.set(part, at);
