@@ -5,7 +5,12 @@
  */
 
 interface TextCoders {
-  readonly encoder: { encodeInto(text: string, bytes: Uint8Array): { readonly read: number } };
+  readonly encoder: {
+    encodeInto(
+      text: string,
+      bytes: Uint8Array,
+    ): { readonly read: number; readonly written: number };
+  };
   readonly decoder: { decode(bytes: Uint8Array): string };
 }
 

@@ -102,3 +102,23 @@ test.each(["", "\uFEFF", "ü", "𝛑"])(
     }
   },
 );
+
+test("a long string is encoded exactly, wherever its other characters are", () => {
+  const run = fc.tuple(
+    fc.constantFrom("n", "é", "€", "𝛑", "\ufffd"),
+    fc.constantFrom(1, 2, 255, 3000),
+  );
+  fc.assert(
+    fc.property(fc.array(run, { maxLength: 4 }), (runs) => {
+      const value = runs.map(([character, count]) => character.repeat(count)).join("");
+      const bytes = encodeUtf8(value);
+      expect(Buffer.from(value).equals(new Uint8Array(bytes.buffer))).toBe(true);
+      expect(bytes.length).toBe(bytes.buffer.byteLength);
+    }),
+  );
+});
+
+test.each([0, 500, 1000])("a lone surrogate at %i of a long string is refused", (at) => {
+  const value = `${"n".repeat(at)}\ud800${"n".repeat(1000 - at)}`;
+  expect(() => encodeUtf8(value)).toThrow("no lone surrogates");
+});

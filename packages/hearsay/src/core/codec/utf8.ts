@@ -5,7 +5,7 @@
  * conflict. For the same reason, a leading byte-order mark is part of the string.
  * @module
  */
-import { DecodeError, optionError } from "../kernel/index.ts";
+import { borrowScratch, DecodeError, optionError, returnScratch } from "../kernel/index.ts";
 import { textCoders } from "./text-coders.ts";
 
 /**
@@ -13,6 +13,13 @@ import { textCoders } from "./text-coders.ts";
  * size on its heap, and has to move them off the heap for a native call.
  */
 const SHORT_BYTES = 64;
+/** The length up to which a loop measures a string faster than a second call of the encoder. */
+const MEASURED_UNITS = 256;
+
+/** Every supported runtime has this method of ES2024. */
+interface WellFormed {
+  isWellFormed(): boolean;
+}
 
 /**
  * Returns the size of `text` in UTF-8 bytes.
@@ -26,7 +33,7 @@ export function utf8Size(text: string): number {
     size += unit < 0x800 ? 1 : 2;
     // A surrogate pair is two code units in the string and four bytes on the wire.
     if ((unit & 0xf800) === 0xd800 && (text.codePointAt(i++) as number) < 0x10000) {
-      throw optionError("text", "well-formed Unicode, no lone surrogates", text);
+      throw loneSurrogate(text);
     }
   }
   return size;
@@ -49,12 +56,35 @@ export function writeAscii(text: string, target: Uint8Array): boolean {
 
 /** Encodes a string as UTF-8. */
 export function encodeUtf8(text: string): Uint8Array {
+  if (text.length > MEASURED_UNITS) return encodeLong(text);
   const ascii = new Uint8Array(text.length);
   if (writeAscii(text, ascii)) return ascii;
   // Under Jest, `encode` returns an array of another realm, which fails a user's `instanceof`.
   const bytes = new Uint8Array(utf8Size(text));
   textCoders().encoder.encodeInto(text, bytes);
   return bytes;
+}
+
+/** Encodes as much as fits into one byte for each code unit, and then the rest, if there is any. */
+function encodeLong(text: string): Uint8Array {
+  const head = new Uint8Array(text.length);
+  const { encoder } = textCoders();
+  const { read, written } = encoder.encodeInto(text, head);
+  if (read === text.length) return head;
+  // The encoder replaces lone surrogates silently.
+  if (!(text as string & WellFormed).isWellFormed()) throw loneSurrogate(text);
+  // A code unit takes at most three bytes.
+  const tail = borrowScratch(3 * (text.length - read));
+  const tailBytes = encoder.encodeInto(text.slice(read), tail).written;
+  const bytes = new Uint8Array(written + tailBytes);
+  bytes.set(head.subarray(0, written));
+  bytes.set(tail.subarray(0, tailBytes), written);
+  returnScratch(tail);
+  return bytes;
+}
+
+function loneSurrogate(text: string): Error {
+  return optionError("text", "well-formed Unicode, no lone surrogates", text);
 }
 
 /**
