@@ -393,12 +393,14 @@ function readBytes(reader: Reader, maxBytes: number, slab?: Slab): Uint8Array | 
   const length = read.readRawHeader(reader, maxBytes);
   if (length < 0) return undefined;
   if (length === 0) return NO_BYTES;
+  if (length > 40) {
+    const view = reader.view(length);
+    return slab === undefined ? new Uint8Array(view) : slab.copyOf(view);
+  }
   const copy = slab === undefined ? new Uint8Array(length) : slab.room(length);
-  if (length <= 40) {
-    const { bytes: source, at } = reader;
-    for (let i = 0; i < length; i++) copy[i] = source[at + i] as number;
-    reader.at = at + length;
-  } else copy.set(reader.view(length));
+  const { bytes: source, at } = reader;
+  for (let i = 0; i < length; i++) copy[i] = source[at + i] as number;
+  reader.at = at + length;
   return copy;
 }
 

@@ -17,28 +17,42 @@ export const BURST_SLAB_BYTES: number = 64 << 10;
 
 export class Slab {
   readonly #bytes: number;
+  readonly #alignment: number;
+  readonly #allocate: (size: number) => ArrayBuffer;
   #buffer = new ArrayBuffer(0);
   #used = 0;
 
-  /** @param bytes the size of one buffer @default 16 KiB */
-  constructor(bytes: number = SLAB_BYTES) {
+  /**
+   * @param bytes the size of one buffer @default 16 KiB
+   * @param alignment a power of two, of which the offset of each array is a multiple
+   * @param allocate returns a new shared buffer
+   */
+  constructor(
+    bytes: number = SLAB_BYTES,
+    alignment = 1,
+    allocate: (size: number) => ArrayBuffer = (size) => new ArrayBuffer(size),
+  ) {
     this.#bytes = bytes;
+    this.#alignment = alignment;
+    this.#allocate = allocate;
   }
 
   /** Allocates a zero-filled array of `size` bytes. */
   room(size: number): Uint8Array {
     if (size * PARTS > this.#bytes) return new Uint8Array(size);
     if (this.#used + size > this.#buffer.byteLength) {
-      this.#buffer = new ArrayBuffer(this.#bytes);
+      this.#buffer = this.#allocate(this.#bytes);
       this.#used = 0;
     }
     const room = new Uint8Array(this.#buffer, this.#used, size);
-    this.#used += size;
+    this.#used += (size + this.#alignment - 1) & -this.#alignment;
     return room;
   }
 
   /** Copies `bytes` into the slab. */
   copyOf(bytes: Uint8Array): Uint8Array {
+    // The constructor copies without filling the new buffer with zeros first.
+    if (bytes.length * PARTS > this.#bytes) return new Uint8Array(bytes);
     const copy = this.room(bytes.length);
     copy.set(bytes);
     return copy;

@@ -19,7 +19,8 @@ export interface TopicEncoding<T> {
   /**
    * With `true`, `decode` receives a view into one of the node's buffers, which it must not modify.
    * That saves one copy per message.
-   * @default false: `decode` receives its own copy
+   * @default false: `decode` receives its own copy. On a topic, a copy of up to 1 KiB shares its
+   *   `buffer` with other copies, as a Node.js `Buffer` does.
    */
   readonly takesViews?: boolean;
 }
@@ -48,9 +49,13 @@ export function jsonText(value: unknown): string {
  * Decodes a value. If the value may keep a reference to the bytes, they are copied first, because
  * they can be part of a larger buffer that does not belong to the application.
  */
-export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T {
+export function decodeWith<T>(
+  encoding: TopicEncoding<T>,
+  bytes: Uint8Array,
+  copy: (bytes: Uint8Array) => Uint8Array = copyOf,
+): T {
   return encoding.decode(
-    encoding.takesViews === true || READERS.has(encoding) ? bytes : copyOf(bytes),
+    encoding.takesViews === true || READERS.has(encoding) ? bytes : copy(bytes),
   );
 }
 

@@ -206,7 +206,10 @@ export class Emitter<E extends Typed> {
       for (const iterator of this.#iterators)
         this.#missed += iterator.push(event, EVENT_BYTES + bytes);
     }
-    for (const [given, called] of listeners ?? NONE) {
+    if (listeners === undefined) return;
+    // Iterating over the entries would allocate several objects for each event.
+    for (const given of listeners.keys()) {
+      const called = listeners.get(given);
       const present = this.#listeners.get(event.type);
       if (this.#isClosed !== wasClosed) return;
       if (present !== listeners && present?.get(given) !== called) continue;

@@ -14,7 +14,8 @@ import {
 import type { Waiter } from "../../../core/kernel/index.ts";
 import { storedSizeOf } from "../../broadcast/index.ts";
 import type { PublishCommand } from "../../broadcast/index.ts";
-import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
+import { PAYLOADS } from "../../broadcast/publication.ts";
+import { checkPayload } from "../../../runtime/encoding/payload.ts";
 import { publicationOverflow } from "../../topic/api/topic-limits.ts";
 import { RUMOR_CAPACITY, RumorWindow } from "./rumor-window.ts";
 import { commandBroadcast } from "./running-gossip.ts";
@@ -66,7 +67,7 @@ export class GossipPublications {
       this.#node.maxPayloadBytes,
       "publish it in parts, or publish a reference to it",
     );
-    const command = { type: "publish", topic, payload: copyOf(payload) } as const;
+    const command = { type: "publish", topic, payload: PAYLOADS.copyOf(payload) } as const;
     if (this.#queue.size === 0 && this.#hasCapacity(command)) return void this.#send(command);
     const overflow = publicationOverflow(this.#queue.size, this.#queuedBytes + payload.length);
     if (overflow !== undefined) throw overflow;

@@ -32,6 +32,7 @@ import { NO_VALUE, ValidationQueue } from "../../../runtime/schemas/validation-q
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import { pooledCopyOf } from "../../../runtime/encoding/pooled-copy.ts";
 import { decodeWith } from "../../../runtime/encoding/topic-encoding.ts";
 import { EarlyMessages, MAX_EARLY_BYTES, MAX_EARLY_MS } from "./early-messages.ts";
 import { HandlerCalls } from "./handler-calls.ts";
@@ -582,7 +583,7 @@ export class Topic<T = unknown, Input = any> {
     }
     let value: T;
     try {
-      value = decodeWith(this.options.encoding, payload);
+      value = decodeWith(this.options.encoding, payload, pooledCopyOf);
     } catch (error) {
       return this.#reportUndecodable(origin, error);
     }

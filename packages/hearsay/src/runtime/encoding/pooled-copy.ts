@@ -1,0 +1,33 @@
+/**
+ * Copies received bytes for the application. Small copies share a buffer, as Node.js's `Buffer`s
+ * do, because a buffer for each message would cost more than the rest of its delivery. The shared
+ * buffer contains only such copies, and no part of it is written twice.
+ * @module
+ */
+import { Slab } from "../../core/kernel/index.ts";
+
+interface Host {
+  readonly process: {
+    getBuiltinModule(name: string): { markAsUntransferable(buffer: object): void };
+  };
+}
+
+/** With an alignment of 8 bytes, any typed array can view a copy. */
+const VALUES = /* @__PURE__ */ new Slab(undefined, 8, untransferableBuffer);
+
+export function pooledCopyOf(bytes: Uint8Array): Uint8Array {
+  return VALUES.copyOf(bytes);
+}
+
+/** Transferring the buffer of one value to a worker would empty the other values. */
+function untransferableBuffer(size: number): ArrayBuffer {
+  const buffer = new ArrayBuffer(size);
+  try {
+    // oxlint-disable-next-line no-restricted-globals -- the mark does not affect determinism
+    const { process } = globalThis as unknown as Host;
+    process.getBuiltinModule("node:worker_threads").markAsUntransferable(buffer);
+  } catch {
+    // Other runtimes may lack the function.
+  }
+  return buffer;
+}
