@@ -150,7 +150,7 @@ export function withTraceOf<T extends object>({ trace }: Traced, target: T): T &
 /** A payload above this size can take longer to cross a slow link than a peer waits for it. */
 const LARGE_BYTES: number = 16 << 10;
 
-export function isLargePayload(payload: Uint8Array | undefined): boolean {
+export function isLargePayload(payload: { readonly length: number } | undefined): boolean {
   return payload !== undefined && payload.length > LARGE_BYTES;
 }
 
@@ -158,7 +158,7 @@ export function isLargePayload(payload: Uint8Array | undefined): boolean {
 const OVERHEAD_BYTES = 200;
 
 /** Returns the number of bytes that a stored publication counts toward a memory limit. */
-export function storedSizeOf(payload: Uint8Array | undefined): number {
+export function storedSizeOf(payload: { readonly length: number } | undefined): number {
   return OVERHEAD_BYTES + (payload?.length ?? 0);
 }
 

@@ -95,14 +95,20 @@ export function latestStampOf(marks: EvictionMarks, number: number): number {
 function thinned(marks: EvictionMark[]): EvictionMarks {
   while (marks.length > MAX_MARKS) {
     const newest = (marks.at(-1) as EvictionMark).lastStamp;
-    const costs = marks.slice(1).map((after, i) => {
+    let index = 0;
+    let minCost = Infinity;
+    for (let i = 0; i < marks.length - 1; i++) {
       const before = marks[i] as EvictionMark;
+      const after = marks[i + 1] as EvictionMark;
       const silence = Math.max(0, after.firstStamp - before.lastStamp);
       const age = Math.max(0, newest - after.lastStamp) + 1;
-      return (after.lastStamp - before.firstStamp + SILENCE_WEIGHT * silence) / age;
-    });
-    const index = costs.indexOf(Math.min(...costs));
-    const [before, after] = marks.slice(index) as [EvictionMark, EvictionMark];
+      const cost = (after.lastStamp - before.firstStamp + SILENCE_WEIGHT * silence) / age;
+      if (cost >= minCost) continue;
+      index = i;
+      minCost = cost;
+    }
+    const before = marks[index] as EvictionMark;
+    const after = marks[index + 1] as EvictionMark;
     marks.splice(index, 2, {
       first: before.first,
       last: after.last,

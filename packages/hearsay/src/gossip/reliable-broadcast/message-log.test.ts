@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { Instant } from "../../core/kernel/index.ts";
 import { storedSizeOf } from "../broadcast/publication.ts";
 import { markOf } from "./eviction-marks.ts";
+import { messageOf } from "./log-entry.ts";
 import { NO_TALLY } from "./tally.ts";
 import {
   agedNode,
@@ -81,6 +82,22 @@ describe("the log", () => {
       return node.machine.log.unconfirmedBytes / SIZE;
     });
     expect(counts).toEqual([0, 1, 0, 1, 0, 1, 2, 2, 0]);
+  });
+
+  test("reuses its entries and buffers, but not those of a message that it has handed out", () => {
+    const node = new ScriptedNode({ maxCount: 10 });
+    const [entries, buffers] = [new Set(), new Set()];
+    const messages = upTo(200).map((number) => {
+      node.gossip("p", number, START, { payload: new Uint8Array(500).fill(number) });
+      const entry = node.machine.log.get({ origin: "p", epoch: 1, number })!;
+      entries.add(entry);
+      buffers.add(entry.page?.bytes);
+      return messageOf(entry);
+    });
+    expect(entries.size).toBe(11);
+    expect(buffers.size).toBeLessThanOrEqual(4);
+    const contents = messages.map(({ payload }) => new Set(payload));
+    expect(contents).toEqual(upTo(200).map((number) => new Set([number])));
   });
 
   test("finds exactly the kept messages for the inner protocol", () => {

@@ -11,13 +11,16 @@
  */
 import { Deadlines, OUTAGE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
+import { PayloadPages } from "../broadcast/payload-pages.ts";
 import { storedSizeOf } from "../broadcast/publication.ts";
 import type { PublicationId } from "../broadcast/publication.ts";
 import type { RecentLogLimits } from "../repair/recent-log.ts";
 import type { EvictionMarks } from "./eviction-marks.ts";
+import { entryOf } from "./log-entry.ts";
+import type { LogEntry, LoggedMessage } from "./log-entry.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { publisherKey, PublisherRecord } from "./publisher-record.ts";
-import type { LogEntry, Progress, PublisherId } from "./publisher-record.ts";
+import type { Progress, PublisherId } from "./publisher-record.ts";
 import { addHashes, minus, NO_TALLY, plus } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
@@ -61,6 +64,11 @@ export class MessageLog {
   private readonly records = new Map<string, PublisherRecord>();
   /** The records that have messages in the log, ordered by the rank of their oldest entry. */
   private readonly byRank = new Deadlines<PublisherRecord>();
+  private readonly pages = new PayloadPages();
+  /** Unconfirmed messages stay longer, so each of them would otherwise keep a page in memory. */
+  private readonly ownPages = new PayloadPages();
+  /** The latest evicted entry, which the next message reuses. */
+  private spare: LogEntry | undefined = undefined;
   private count = 0;
   private bytes = 0;
   private forgotten = NO_TALLY;
@@ -102,13 +110,17 @@ export class MessageLog {
   }
 
   /**
-   * Adds a message that is not yet settled, and evicts messages while the log exceeds its limits.
+   * Copies a message that is not yet settled into the log, and evicts messages while the log
+   * exceeds its limits.
    */
-  add(record: PublisherRecord, entry: LogEntry, now: Instant): void {
+  add(record: PublisherRecord, message: LoggedMessage, rank: number, now: Instant): void {
+    const entry = entryOf(message, rank, this.spare);
+    this.spare = undefined;
+    this.#pagesOf(record).store(entry, message.payload);
     record.add(entry, now);
     this.count++;
-    this.bytes += storedSizeOf(entry.payload);
-    if (record === this.own) this.unconfirmedBytes += storedSizeOf(entry.payload);
+    this.bytes += storedSizeOf(entry);
+    if (record === this.own) this.unconfirmedBytes += storedSizeOf(entry);
     if (record.oldest === entry) this.#rank(record);
     const { maxCount, maxBytes } = this.#limits;
     while (this.count > maxCount || this.bytes > maxBytes) {
@@ -120,8 +132,8 @@ export class MessageLog {
 
   /** Records that a peer has this node's messages up to this sequence number. */
   confirm(number: number): void {
-    for (const { payload } of this.own.entries([this.confirmed + 1, number])) {
-      this.unconfirmedBytes -= storedSizeOf(payload);
+    for (const entry of this.own.entries([this.confirmed + 1, number])) {
+      this.unconfirmedBytes -= storedSizeOf(entry);
     }
     this.confirmed = number;
     this.#rank(this.own);
@@ -241,8 +253,14 @@ export class MessageLog {
     const entry = record.oldest as LogEntry;
     record.shift();
     this.count--;
-    this.bytes -= storedSizeOf(entry.payload);
-    if (this.#isPinned(record, entry)) this.unconfirmedBytes -= storedSizeOf(entry.payload);
+    this.bytes -= storedSizeOf(entry);
+    if (this.#isPinned(record, entry)) this.unconfirmedBytes -= storedSizeOf(entry);
+    this.#pagesOf(record).release(entry);
+    this.spare = entry;
+  }
+
+  #pagesOf(record: PublisherRecord): PayloadPages {
+    return record === this.own ? this.ownPages : this.pages;
   }
 
   #rank(record: PublisherRecord): void {

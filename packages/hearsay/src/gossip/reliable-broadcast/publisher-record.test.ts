@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../core/kernel/index.ts";
 import { PublisherRecord, PROCESS_EPOCH } from "./publisher-record.ts";
-import type { LogEntry } from "./publisher-record.ts";
+import type { LogEntry } from "./log-entry.ts";
 
 const NOW = 0 as Instant;
 

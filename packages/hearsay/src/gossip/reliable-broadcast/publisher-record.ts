@@ -8,9 +8,9 @@
  * @module
  */
 import type { Instant } from "../../core/kernel/index.ts";
-import type { Kept } from "../repair/recent-log.ts";
 import { NO_MARKS, latestStampOf, withEviction, withMarksOf } from "./eviction-marks.ts";
 import type { EvictionMarks } from "./eviction-marks.ts";
+import type { LogEntry } from "./log-entry.ts";
 import { clipped, countOf, eachRange, highestOf, includes, union } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { addHashes, hashOfPair, hashOfText, subtractHashes } from "./tally.ts";
@@ -20,12 +20,6 @@ import type { Tally } from "./tally.ts";
 export interface PublisherId {
   readonly origin: string;
   readonly epoch: number;
-}
-
-export interface LogEntry extends Kept {
-  stamp: number;
-  /** The log evicts the entry with the lowest rank first. */
-  readonly rank: number;
 }
 
 /** The messages of a publisher that a node has settled up to some time. */

@@ -62,11 +62,13 @@ import { HandOverSearch } from "./hand-over.ts";
 import type { HandOverOptions } from "./hand-over.ts";
 import { LinkLeases } from "./link-leases.ts";
 import { Losses } from "./losses.ts";
+import { messageOf } from "./log-entry.ts";
+import type { LoggedMessage } from "./log-entry.ts";
 import { MessageLog } from "./message-log.ts";
 import { highestOf, span } from "./number-ranges.ts";
 import { Obligations } from "./obligations.ts";
 import { PROCESS_EPOCH } from "./publisher-record.ts";
-import type { LogEntry, PublisherRecord } from "./publisher-record.ts";
+import type { PublisherRecord } from "./publisher-record.ts";
 import { SummaryExchange } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
@@ -147,7 +149,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   /** The context of the input that is being handled. */
   #context!: RepairContext;
   /** The message that is currently being passed to the inner protocol for spreading. */
-  #spreading: LogEntry | undefined;
+  #spreading: LoggedMessage | undefined;
   private roundAt: Instant = NEVER;
   private sweepAt: Instant = NEVER;
   private answers = 0;
@@ -443,7 +445,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (!this.isIsolated) return;
     this.isIsolated = false;
     for (const entry of this.log.own.entries()) {
-      if (context.now - entry.since < IN_FLIGHT_MS) this.#spread(entry, context);
+      if (context.now - entry.since < IN_FLIGHT_MS) this.#spread(messageOf(entry), context);
     }
   }
 
@@ -455,7 +457,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   /** Makes the inner protocol use the log instead of its own numbering and duplicate detection. */
   #sequencer(): Sequencer {
     return {
-      next: () => this.#spreading as LogEntry,
+      next: () => this.#spreading as LoggedMessage,
       has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
       see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
         if (this.#spreading !== undefined) return "new";
@@ -517,7 +519,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (isSpreadable && !this.#isHistory(origin, entry.stamp)) this.#spread(entry, context);
   }
 
-  #deliver(record: PublisherRecord, message: Delivered & Stamped): LogEntry {
+  #deliver(record: PublisherRecord, message: Delivered & Stamped): LoggedMessage {
     const context = this.#context;
     const { now } = context;
     const { number, topic, payload, hops, ageMs = 0 } = message;
@@ -535,15 +537,15 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     // The history that a new node fetches must not evict messages published since its start.
     const rank = isHistory ? stamp : this.clock.stampAt(now);
     const since = later(now, -ageMs);
-    const entry = { origin, epoch, number, topic, payload, hops, since, at: now, stamp, rank };
-    this.log.add(record, entry, now);
+    const entry = { origin, epoch, number, topic, payload, hops, since, stamp };
+    this.log.add(record, entry, rank, now);
     this.quiet?.restart(now);
     context.effects.notify(message);
     this.#losses.limitGaps(record, context);
     return entry;
   }
 
-  #spread(entry: LogEntry, { now, rng }: RepairContext): void {
+  #spread(entry: LoggedMessage, { now, rng }: RepairContext): void {
     const { origin, topic, payload = new Uint8Array(0), hops, since } = entry;
     const effects = this.#innerEffects;
     this.#spreading = entry;

@@ -5,6 +5,7 @@
 import type { PeerId } from "../../core/kernel/index.ts";
 import { ageSince, isLargePayload } from "../broadcast/publication.ts";
 import type { RepairContext, RepairState } from "./context.ts";
+import { messageOf } from "./log-entry.ts";
 import { clipped } from "./number-ranges.ts";
 import { FETCHED_MESSAGE, Page } from "./wire.ts";
 import type { Fetch, FetchedMessage, Selection } from "./wire.ts";
@@ -88,9 +89,9 @@ export class Uploads {
     for (let selection; (selection = wanted.pop()) !== undefined;) {
       const { origin, epoch, numbers } = selection;
       for (const entry of log.find(origin, epoch)?.entries(numbers) ?? []) {
-        const { number, topic, payload, hops, since, stamp } = entry;
-        if (isBusy && isLargePayload(payload)) continue;
+        if (isBusy && isLargePayload(entry)) continue;
         if (paced?.isOnItsWay(entry, peer, now) === true) continue;
+        const { number, topic, payload, hops, since, stamp } = messageOf(entry);
         const ageMs = ageSince(since, now);
         if (page.add({ origin, epoch, number, topic, payload, hops, ageMs, stamp })) continue;
         wanted.push({ origin, epoch, numbers: clipped(numbers, number, Infinity) });

@@ -72,3 +72,16 @@ test("a full log reuses its records and buffers", () => {
   // Without reuse, they would have the 11 MB of all payloads.
   expect([...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(1 << 20);
 });
+
+test("a full log reuses the buffers of large batches, and wastes at most an eighth", () => {
+  const streams = logOf(1);
+  const buffers = new Set<ArrayBufferLike>();
+  for (let step = 1; step <= 400; step++) {
+    const size = (step <= 200 ? 100_000 : 60_000) + ((step * 397) % 900);
+    append(streams, 0, new Uint8Array(size));
+    const { buffer } = payloadsOf(batchAt(streams.get(0)!, step))!;
+    expect(buffer.byteLength / size).toBeLessThanOrEqual(9 / 8);
+    buffers.add(buffer);
+  }
+  expect(buffers.size).toBeLessThan(40);
+});

@@ -10,6 +10,8 @@
 import type { Traced } from "../../../core/codec/index.ts";
 import { CONVERGENCE_MS, later, NO_PEER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import { viewOfStored } from "../../../gossip/broadcast/payload-pages.ts";
+import type { StoredPayload } from "../../../gossip/broadcast/payload-pages.ts";
 import type { StreamEnd, StreamName } from "./wire.ts";
 
 /** An estimate of the memory that a batch takes in addition to its payloads. */
@@ -32,19 +34,8 @@ export interface Batch extends Traced {
  * A batch in the log. `RunPool` reuses the record, so do not keep a reference beyond the current
  * input.
  */
-export interface KeptBatch extends Omit<Batch, "payloads"> {
+export interface KeptBatch extends Omit<Batch, "payloads">, Readonly<StoredPayload> {
   readonly stream: TopicStream;
-  readonly page: BatchPage | undefined;
-  readonly offset: number;
-  readonly length: number;
-}
-
-/** A buffer with the payloads of several batches. */
-export interface BatchPage {
-  readonly bytes: Uint8Array;
-  used: number;
-  /** The number of batches in the log that use the page. */
-  batches: number;
 }
 
 /** A peer to which this node sends the stream. */
@@ -149,8 +140,8 @@ export function batchAt({ batches, firstBatch }: TopicStream, position: number):
 }
 
 /** Returns a view of a batch's payloads, which is valid until the batch is evicted. */
-export function payloadsOf({ page, offset, length }: KeptBatch): Uint8Array | undefined {
-  return page?.bytes.subarray(offset, offset + length);
+export function payloadsOf(batch: KeptBatch): Uint8Array | undefined {
+  return viewOfStored(batch);
 }
 
 export function sizeOf({ length, trace = "" }: KeptBatch): number {

@@ -41,6 +41,7 @@ import { ReliableBroadcast, RUN_EPOCH } from "../../reliable-broadcast/index.ts"
 import { resolveRepairConfig } from "../../repair/index.ts";
 import type { PlumtreeConfig } from "../../plumtree/index.ts";
 import type { ReliableBroadcastOptions } from "../../reliable-broadcast/index.ts";
+import { messageOf } from "../../reliable-broadcast/log-entry.ts";
 import type { RepairConfig } from "../../repair/index.ts";
 import type { RumorConfig } from "../../rumor-mongering/index.ts";
 import {
@@ -326,7 +327,10 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     peers,
     frameBytes,
     config: configs.plumtree,
-    kept: (id) => reliable.log.get(id),
+    kept: (id) => {
+      const entry = reliable.log.get(id);
+      return entry && messageOf(entry);
+    },
   });
   const view = overlay.active;
   const known = new KnownPeers({

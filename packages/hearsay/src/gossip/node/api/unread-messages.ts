@@ -6,24 +6,24 @@
 import type { Instant } from "../../../core/kernel/index.ts";
 import { ageSince, delivered } from "../../broadcast/publication.ts";
 import type { Delivered } from "../../broadcast/publication.ts";
+import { messageOf } from "../../reliable-broadcast/log-entry.ts";
+import type { LogEntry } from "../../reliable-broadcast/log-entry.ts";
 import type { MessageLog } from "../../reliable-broadcast/message-log.ts";
-import type { LogEntry } from "../../reliable-broadcast/publisher-record.ts";
 
 export class UnreadMessages {
   readonly #log: MessageLog;
-  /**
-   * The entries that arrived while their topic was not open. Only these are replayed, so that a
-   * topic that is opened again gets no message twice.
-   */
-  readonly #unread = new WeakSet<LogEntry>();
 
   constructor(log: MessageLog) {
     this.#log = log;
   }
 
+  /**
+   * Marks a message that arrived while its topic was not open. Only such messages are replayed, so
+   * that a topic that is opened again gets no message twice.
+   */
   add(message: Delivered): void {
     const entry = this.#log.get(message);
-    if (entry !== undefined) this.#unread.add(entry);
+    if (entry !== undefined) entry.isUnread = true;
   }
 
   /** Returns the topic's unread messages that the log still has, the oldest first. */
@@ -31,13 +31,15 @@ export class UnreadMessages {
     const entries: LogEntry[] = [];
     for (const record of this.#log.all) {
       for (const entry of record.entries()) {
-        if (entry.topic === topic && this.#unread.delete(entry)) entries.push(entry);
+        if (entry.topic !== topic || !entry.isUnread) continue;
+        entry.isUnread = false;
+        entries.push(entry);
       }
     }
     // A topic recognizes its history by an age above 0.
     const ageOf = ({ since }: LogEntry): number => Math.max(1, ageSince(since, now));
     return entries
       .sort((a, b) => a.stamp - b.stamp)
-      .map((entry) => delivered({ ...entry, ageMs: ageOf(entry) }, entry.hops));
+      .map((entry) => delivered({ ...messageOf(entry), ageMs: ageOf(entry) }, entry.hops));
   }
 }
