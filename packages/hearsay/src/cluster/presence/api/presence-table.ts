@@ -4,6 +4,7 @@
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
+import { KeyEntries } from "./key-entries.ts";
 
 /** One appearance of a key in a room, such as one tab of a user. */
 export interface PresenceEntry {
@@ -19,9 +20,11 @@ export interface PresenceEntry {
 /** The entries of a key before and after some changes. */
 export interface PresenceChange {
   readonly key: string;
-  readonly before: readonly PresenceEntry[];
-  readonly after: readonly PresenceEntry[];
+  readonly before: KeyEntries;
+  readonly after: KeyEntries;
 }
+
+type Room = Map<string, KeyEntries>;
 
 interface MemberEntries {
   readonly entries: Map<number, PresenceEntry>;
@@ -31,16 +34,18 @@ interface MemberEntries {
 /** The estimated memory of an entry, excluding its strings. */
 const ENTRY_BYTES = 300;
 
+const NO_ENTRIES = new KeyEntries();
+
 export class PresenceTable {
   readonly #isWatched: (room: string) => boolean;
   readonly #members = new LazyMap<string, MemberEntries>();
   /** The entries, keyed by room and then by key. */
-  readonly #rooms = new LazyMap<string, Map<string, Set<PresenceEntry>>>();
+  readonly #rooms = new LazyMap<string, Room>();
   /**
    * For each watched room, the keys that have changed since the last `takeChanges`, with their
    * entries at that time.
    */
-  readonly #before = new LazyMap<string, Map<string, readonly PresenceEntry[]>>();
+  readonly #before = new LazyMap<string, Room>();
 
   constructor(isWatched: (room: string) => boolean) {
     this.#isWatched = isWatched;
@@ -70,11 +75,8 @@ export class PresenceTable {
   }
 
   /** Returns the entries of a key, in the same order on all nodes. */
-  entries(room: string, key: string): PresenceEntry[] {
-    return [...(this.#rooms.get(room)?.get(key) ?? [])].sort((a, b) => {
-      if (a.member === b.member) return a.ref - b.ref;
-      return a.member < b.member ? -1 : 1;
-    });
+  entries(room: string, key: string): KeyEntries {
+    return this.#rooms.get(room)?.get(key) ?? NO_ENTRIES;
   }
 
   /** Adds an entry, or replaces the entry that has the same `member` and `ref`. */
@@ -84,8 +86,8 @@ export class PresenceTable {
     const owned = valueOf(this.#members, entry.member, () => ({ entries: new Map(), bytes: 0 }));
     owned.entries.set(entry.ref, entry);
     owned.bytes += memoryOf(entry);
-    const keys = valueOf(this.#rooms, entry.room, () => new Map<string, Set<PresenceEntry>>());
-    valueOf(keys, entry.key, () => new Set<PresenceEntry>()).add(entry);
+    const keys = valueOf(this.#rooms, entry.room, (): Room => new Map());
+    keys.set(entry.key, (keys.get(entry.key) ?? NO_ENTRIES).with(entry));
   }
 
   remove(member: string, ref: number): void {
@@ -96,10 +98,10 @@ export class PresenceTable {
     owned.entries.delete(ref);
     owned.bytes -= memoryOf(entry);
     if (owned.entries.size === 0) this.#members.delete(member);
-    const keys = this.#rooms.get(entry.room) as Map<string, Set<PresenceEntry>>;
-    const entries = keys.get(entry.key) as Set<PresenceEntry>;
-    entries.delete(entry);
+    const keys = this.#rooms.get(entry.room) as Room;
+    const entries = (keys.get(entry.key) as KeyEntries).without(entry);
     if (entries.size === 0) keys.delete(entry.key);
+    else keys.set(entry.key, entries);
     if (keys.size === 0) this.#rooms.delete(entry.room);
   }
 
@@ -111,9 +113,7 @@ export class PresenceTable {
     for (const [room, keys] of this.#before) {
       for (const [key, before] of keys) {
         const after = this.entries(room, key);
-        const isSame =
-          before.length === after.length && before.every(({ meta }, i) => meta === after[i]?.meta);
-        if (!isSame)
+        if (!before.hasSameMetas(after))
           valueOf(changes, room, (): PresenceChange[] => []).push({ key, before, after });
       }
     }
@@ -127,7 +127,7 @@ export class PresenceTable {
 
   #touch({ room, key }: PresenceEntry): void {
     if (!this.#isWatched(room)) return;
-    const keys = valueOf(this.#before, room, () => new Map<string, readonly PresenceEntry[]>());
+    const keys = valueOf(this.#before, room, (): Room => new Map());
     if (!keys.has(key)) keys.set(key, this.entries(room, key));
   }
 }

@@ -11,8 +11,9 @@ import { READY_NAMES } from "../../../runtime/options/ready-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import { jsonText } from "../../../runtime/encoding/topic-encoding.ts";
+import type { KeyEntries } from "./key-entries.ts";
 import type { NodePresence } from "./node-presence.ts";
-import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
+import type { PresenceChange } from "./presence-table.ts";
 
 /** A key that is present in a room. */
 export interface Present<Meta = unknown> {
@@ -52,6 +53,8 @@ const MAX_PRESENCE_KEY_BYTES = 1024;
  * every entry.
  */
 const MAX_META_LENGTH = 16_384;
+/** Up to this many `metas` of a change are a plain property, which `console.log` prints. */
+const EAGER_METAS = 32;
 
 /**
  * A presence room, returned by `node.presence`. A key, such as a user id, is present while at least
@@ -126,7 +129,7 @@ export class Presence<Meta = unknown> {
   /** Returns the entry of one key, or `undefined` if the key is absent. */
   get(key: string): Present<Meta> | undefined {
     const entries = this.#node.table.entries(this.room, key);
-    return entries.length === 0 ? undefined : presentOf(key, entries);
+    return entries.size === 0 ? undefined : presentOf(key, entries);
   }
 
   /**
@@ -149,14 +152,26 @@ function diffOf<Meta>(changes: readonly PresenceChange[]): PresenceDiff<Meta> {
     [],
   ];
   for (const { key, before, after } of changes) {
-    if (after.length === 0) leaves.push(presentOf(key, before));
-    else (before.length === 0 ? joins : updates).push(presentOf(key, after));
+    if (after.size === 0) leaves.push(changedOf(key, before));
+    else (before.size === 0 ? joins : updates).push(changedOf(key, after));
   }
   return { joins, leaves, updates };
 }
 
-function presentOf<Meta>(key: string, entries: readonly PresenceEntry[]): Present<Meta> {
-  const metas = entries.map(({ meta }) => (meta === "" ? undefined : JSON.parse(meta)) as Meta);
+/** Many watchers only need the key, so the `metas` of a crowded key are parsed on first use. */
+function changedOf<Meta>(key: string, entries: KeyEntries): Present<Meta> {
+  if (entries.size <= EAGER_METAS) return presentOf(key, entries);
+  let present: Present<Meta> | undefined;
+  return {
+    key,
+    get metas() {
+      return (present ??= presentOf(key, entries)).metas;
+    },
+  };
+}
+
+function presentOf<Meta>(key: string, entries: KeyEntries): Present<Meta> {
+  const metas = entries.mapMetas((meta) => (meta === "" ? undefined : JSON.parse(meta)) as Meta);
   return { key, metas };
 }
 
