@@ -88,16 +88,11 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
             next,
           };
         }
-        const set = kind === "set" ? node.set(name) : undefined;
-        const page = new KeyPage(
-          node,
-          (prefix) => map?.keys({ prefix }) ?? set?.values({ prefix }) ?? [],
-          { ...query, limit: MAX_BROWSED_KEYS },
-          (key) => {
-            if ((map ?? set)?.has(key) !== true) return undefined;
-            return { key, texts: (map?.unvalidated(key) ?? map?.all(key) ?? []).map(shortJson) };
-          },
-        );
+        const open = map ?? node.set(name);
+        const page = new KeyPage(node, open, { ...query, limit: MAX_BROWSED_KEYS }, (key) => {
+          if (!open.has(key)) return undefined;
+          return { key, texts: (map?.unvalidated(key) ?? map?.all(key) ?? []).map(shortJson) };
+        });
         return {
           entries: page.items,
           get next() {

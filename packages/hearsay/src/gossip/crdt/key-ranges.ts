@@ -1,6 +1,6 @@
 /**
- * An index that finds the keys with a given prefix. It is a two-level B-tree whose leaves are not
- * sorted.
+ * An index that finds the keys with a given prefix, and the keys that follow a given key. It is a
+ * two-level B-tree whose leaves are not sorted.
  *
  *     bounds    ""          "user:17"     "user:52"     sorted; the lower bound of each leaf's keys
  *     leaves    [entries]   [entries]     [entries]     the entries of a leaf are in any order
@@ -25,6 +25,13 @@ interface Leaf {
   readonly stem: string;
   readonly entries: Int32Array;
   count: number;
+}
+
+export interface LeafKeys {
+  /** The keys in any order. */
+  readonly keys: string[];
+  /** The lower bound of the next leaf, if there is one. */
+  readonly next: string | undefined;
 }
 
 /** A leaf is split when it has this many keys. */
@@ -90,6 +97,17 @@ export class KeyRanges {
       if (found.length > max) return undefined;
     } while (this.#bounds[at]?.startsWith(prefix) === true);
     return found;
+  }
+
+  /** Returns the keys from `start` to the end of its leaf, and possibly a few smaller keys. */
+  leafFrom(start: string): LeafKeys {
+    const at = this.#find(start);
+    const { stem, entries, count } = this.#leaves[at] as Leaf;
+    const low = codeOf(start, stem);
+    const keys: string[] = [];
+    for (let i = 0; i < 2 * count; i += 2)
+      if ((entries[i] as number) >= low) keys.push(this.#keys.keyAt(entries[i + 1] as number));
+    return { keys, next: this.#bounds[at + 1] };
   }
 
   /** Returns the index of the last leaf whose bound is not greater than the key. */

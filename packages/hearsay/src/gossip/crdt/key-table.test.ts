@@ -21,7 +21,7 @@ test("a table behaves like a Map, also for iterators that are open while it chan
   const step = fc.oneof(
     fc.record({ type: fc.constant("set"), id, count: fc.nat(400), length }),
     fc.record({ type: fc.constant("delete"), id, count: fc.nat(300) }),
-    fc.record({ type: fc.constant("open"), prefix }),
+    fc.record({ type: fc.constant("open"), prefix, id }),
     fc.record({ type: fc.constant("advance"), count: fc.nat(20) }),
     fc.record({ type: fc.constant("read"), id }),
   );
@@ -35,6 +35,12 @@ test("a table behaves like a Map, also for iterators that are open while it chan
     for (const one of steps) {
       if (one.type === "open") {
         expect([...table.keys(one.prefix)]).toEqual([...modelKeys(one.prefix)]);
+        const sorted = [...modelKeys(one.prefix)].sort();
+        const after = keyOf(one.id);
+        expect([...table.sortedKeys(one.prefix, undefined)]).toEqual(sorted);
+        expect([...table.sortedKeys(one.prefix, after)]).toEqual(
+          sorted.filter((key) => key > after),
+        );
         open.push([table.keys(one.prefix), modelKeys(one.prefix)]);
       } else if (one.type === "read") {
         expect(table.read(keyOf(one.id))?.join()).toBe(model.get(keyOf(one.id))?.join());
@@ -91,6 +97,11 @@ test("overwritten values are reclaimed, and a value that was read before does no
 
 class CountingTable extends KeyTable {
   static looks = 0;
+  static visits = 0;
+  override hasValueAt(slot: number): boolean {
+    CountingTable.visits++;
+    return super.hasValueAt(slot);
+  }
   override hasPrefix(slot: number, prefix: string): boolean {
     CountingTable.looks++;
     return super.hasPrefix(slot, prefix);
@@ -165,4 +176,63 @@ test.each([
     expect(one.walk(place, (slot) => keys.push(one.keyAt(slot)) > 0)).toBeUndefined();
     expect(keys.join("")).toBe(`${expected}z`);
   }
+});
+
+test("keys() skips the tombstones of any mix of writes, deletions and removals", () => {
+  const step = fc.tuple(
+    fc.constantFrom("set", "clear", "remove"),
+    fc.constantFrom(..."abcdefghij"),
+  );
+  const property = fc.property(fc.array(step, { minLength: 60, maxLength: 120 }), (steps) => {
+    const table = new CountingTable();
+    for (const [type, key] of steps) {
+      if (type === "remove") table.delete(key);
+      else table.set(key, type === "set" ? valueOf(1, 1) : undefined);
+      const all = [...table.slots()];
+      const live = all.filter((slot) => table.hasValueAt(slot)).map((slot) => table.keyAt(slot));
+      const pattern = all.map((slot) => (table.hasValueAt(slot) ? "k" : "x")).join("");
+      CountingTable.visits = 0;
+      expect([...table.keys("")]).toEqual(live);
+      expect(CountingTable.visits).toBe(pattern.replaceAll(/x+/gu, "x").length);
+    }
+  });
+  fc.assert(property);
+});
+
+test.each(["", "job:", "job:1"])("keys(%j) visits few of 5,000 tombstones", (prefix) => {
+  const table = new CountingTable();
+  for (let i = 0; i < 5000; i++) table.set(`job:${i}`, valueOf(1, 1));
+  for (let i = 0; i < 5000; i++) if (i !== 1999) table.set(`job:${i}`, undefined);
+  CountingTable.looks = CountingTable.visits = 0;
+  expect([...table.keys(prefix)]).toEqual(["job:1999"]);
+  expect(CountingTable.looks + CountingTable.visits).toBeLessThan(10);
+});
+
+test("a sorted page reads few keys of a large table", () => {
+  const table = new CountingTable();
+  const keys = Array.from({ length: 20_000 }, (_, i) => keyOf((i * 7919) % 20_000));
+  for (const key of keys) table.set(key, valueOf(1, 1));
+  keys.sort();
+  expect([...table.sortedKeys("", undefined)]).toEqual(keys);
+  for (let at = 0; at < 19_000; at += 997) {
+    CountingTable.looks = 0;
+    const page: string[] = [];
+    for (const key of table.sortedKeys("", keys[at])) if (page.push(key) === 100) break;
+    expect(page).toEqual(keys.slice(at + 1, at + 101));
+    expect(CountingTable.looks).toBeLessThan(2 * LEAF_KEYS);
+  }
+});
+
+test("a sorted listing has each lasting key once, while the index splits and merges", () => {
+  const table = new KeyTable();
+  const lasting = Array.from({ length: 600 }, (_, i) => keyOf(11 * i));
+  for (const key of lasting) table.set(key, valueOf(1, 1));
+  const seen: string[] = [];
+  for (const key of table.sortedKeys("", undefined)) {
+    if (seen.push(key) % 150 !== 0) continue;
+    const value = seen.length % 300 === 0 ? undefined : valueOf(1, 1);
+    for (let id = 0; id < 6600; id++) if (id % 11 !== 0) table.set(keyOf(id), value);
+  }
+  expect(seen.filter((key) => lasting.includes(key))).toEqual(lasting.toSorted());
+  expect(seen).toEqual([...new Set(seen)].sort());
 });

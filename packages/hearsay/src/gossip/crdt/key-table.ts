@@ -17,7 +17,9 @@ import { commonLengthAt, hasValueAt, KeyArena } from "./key-arena.ts";
 import { keyAt, keyLengthAt, valueAt, valueLengthAt } from "./key-arena.ts";
 import type { Chunk } from "./key-arena.ts";
 import { KeyRanges, LEAF_KEYS } from "./key-ranges.ts";
+import type { LeafKeys } from "./key-ranges.ts";
 import { NumberColumn } from "./number-column.ts";
+import { TombstoneRuns } from "./tombstone-runs.ts";
 import { ValueCache } from "./value-cache.ts";
 
 // The fields of a slot.
@@ -93,6 +95,7 @@ export class KeyTable {
    */
   private readonly serials = new NumberColumn();
   private lastSerial = 0;
+  private readonly tombstones = new TombstoneRuns();
   private readonly arena = new KeyArena();
   private readonly largeValues = new Map<number, Uint8Array>();
   /** The property is not enumerable, so that `saveState` skips it. */
@@ -146,15 +149,21 @@ export class KeyTable {
   /** Like `set`, but takes the results of `hashOf` and `findHashed` from the caller. */
   setFound(key: string, value: Uint8Array | undefined, hash: number, known: number): number {
     const slot = known === 0 ? this.insert(hash) : known;
+    const hadValue = known !== 0 && this.hasValueAt(slot);
     if (known !== 0) {
-      if (value !== undefined && !this.hasValueAt(slot)) this.moveToEnd(slot);
+      if (value !== undefined && !hadValue) this.moveToEnd(slot);
       this.release(slot);
+      this.aids?.cache.delete(key);
     }
     const isLarge = value !== undefined && value.length > PACKED_VALUE_BYTES;
     if (isLarge) this.largeValues.set(slot, ownArray(value));
     this.place(slot, this.arena.append(slot, key, isLarge ? undefined : value));
-    if (known === 0) this.addToRanges(slot, key);
-    else this.aids?.cache.delete(key);
+    if (value !== undefined) {
+      if (!hadValue) this.addToRanges(slot, key);
+    } else if (hadValue || known === 0) {
+      this.tombstones.add(this.field(slot, PREVIOUS), slot, this.field(slot, NEXT));
+      if (hadValue) this.aids?.ranges?.delete(slot, key);
+    }
     this.compact();
     return slot;
   }
@@ -163,6 +172,7 @@ export class KeyTable {
   delete(key: string): number {
     const slot = this.find(key);
     if (slot === 0) return 0;
+    if (this.hasValueAt(slot)) this.aids?.ranges?.delete(slot, key);
     this.release(slot);
     this.unchain(slot);
     this.unlink(slot);
@@ -170,9 +180,7 @@ export class KeyTable {
     this.firstFree = slot;
     this.serials.set(slot, undefined);
     this.size--;
-    const { aids } = this;
-    aids?.cache.delete(key);
-    aids?.ranges?.delete(slot, key);
+    this.aids?.cache.delete(key);
     this.compact();
     return slot;
   }
@@ -221,19 +229,47 @@ export class KeyTable {
     this.setField(slot, TAG, tag);
   }
 
-  /** Yields the keys that have the prefix and a value. */
+  /**
+   * Yields the keys that have the prefix and a value in insertion order, including keys that are
+   * inserted during the iteration.
+   */
   *keys(prefix: string): IterableIterator<string> {
-    for (const slot of this.slots(prefix)) if (this.hasValueAt(slot)) yield this.keyAt(slot);
+    const found = this.search(prefix);
+    const visited = found === undefined ? 0 : this.lastSerial;
+    for (const slot of found ?? [])
+      if (this.serialOf(slot) <= visited && this.hasValueAt(slot)) yield this.keyAt(slot);
+    for (const slot of this.slotsAfter(visited, true)) {
+      if (this.hasValueAt(slot) && (prefix === "" || this.hasPrefix(slot, prefix)))
+        yield this.keyAt(slot);
+    }
   }
 
   /**
-   * Yields the slots of the keys with the prefix in insertion order, including keys that are
-   * inserted during the iteration.
+   * Yields the keys that have the prefix and a value in ascending order, starting behind `after`.
+   * The keys are read in batches, so a key may have been deleted by the time it is yielded.
    */
-  *slots(prefix = ""): IterableIterator<number> {
-    const found = this.search(prefix);
-    let visited = found === undefined ? 0 : this.lastSerial;
-    for (const slot of found ?? []) if (this.serialOf(slot) <= visited) yield slot;
+  *sortedKeys(prefix: string, after: string | undefined): IterableIterator<string> {
+    // The smallest string that is greater than `after` ends with a NUL character.
+    let from: string | undefined = after === undefined || after < prefix ? prefix : `${after}\0`;
+    while (from?.startsWith(prefix) === true) {
+      const start: string = from;
+      const leaf: LeafKeys | undefined = this.ranges()?.leafFrom(start);
+      const keys = leaf?.keys ?? [...this.keys(prefix)];
+      yield* keys.filter((key) => key >= start && key.startsWith(prefix)).sort();
+      from = leaf?.next;
+    }
+  }
+
+  /** Yields all slots in insertion order, including keys that are inserted during the iteration. */
+  slots(): IterableIterator<number> {
+    return this.slotsAfter(0, false);
+  }
+
+  /**
+   * Yields the slots whose serial number is greater than `visited`.
+   * @param skipsTombstones whether to yield only the last slot of a run of keys without a value
+   */
+  private *slotsAfter(visited: number, skipsTombstones: boolean): IterableIterator<number> {
     // The anchor is the last visited slot that still held its key after the visit.
     let anchor = this.lastUpTo(visited);
     let anchorSerial = this.serialOf(anchor);
@@ -242,10 +278,11 @@ export class KeyTable {
         anchor = this.lastUpTo(visited);
         anchorSerial = this.serialOf(anchor);
       }
-      const slot = this.field(anchor, NEXT);
-      if (slot === 0) return;
+      const next = this.field(anchor, NEXT);
+      if (next === 0) return;
+      const slot = skipsTombstones ? this.tombstones.skip(next) : next;
       visited = this.serialOf(slot);
-      if (prefix === "" || this.hasPrefix(slot, prefix)) yield slot;
+      yield slot;
       if (this.serialOf(slot) === visited) {
         anchor = slot;
         anchorSerial = visited;
@@ -302,13 +339,12 @@ export class KeyTable {
   }
 
   /**
-   * Returns the slots of the keys with the prefix in insertion order, or `undefined` if scanning
-   * all keys is cheaper.
+   * Returns the slots of the keys that have the prefix and a value in insertion order, or
+   * `undefined` if scanning all keys is cheaper.
    */
   private search(prefix: string): number[] | undefined {
-    if (prefix === "" || this.size < LEAF_KEYS) return undefined;
-    const max = LEAF_KEYS + this.size / SCAN_FACTOR;
-    const near = (this.aids?.ranges ?? this.createRanges()).near(prefix, max);
+    if (prefix === "") return undefined;
+    const near = this.ranges()?.near(prefix, LEAF_KEYS + this.size / SCAN_FACTOR);
     return near
       ?.filter((slot) => this.hasPrefix(slot, prefix))
       .sort((a, b) => this.serialOf(a) - this.serialOf(b));
@@ -317,16 +353,19 @@ export class KeyTable {
   private addToRanges(slot: number, key: string): void {
     const ranges = this.aids?.ranges;
     if (ranges !== undefined) ranges.add(slot, key);
-    else if (this.size >= LEAF_KEYS) this.createRanges();
+    else this.ranges();
   }
 
   /**
-   * Builds the prefix index. It is called when the table outgrows one leaf, and after
-   * `restoreState`.
+   * Returns the sorted index of the keys that have a value, or `undefined` if all keys fit in one
+   * leaf. The index is built when the table outgrows one leaf, and after `restoreState`.
    */
-  private createRanges(): KeyRanges {
+  private ranges(): KeyRanges | undefined {
+    if (this.size < LEAF_KEYS) return undefined;
+    if (this.aids?.ranges !== undefined) return this.aids.ranges;
     const ranges = new KeyRanges(this);
-    for (const slot of this.slots()) ranges.add(slot, this.keyAt(slot));
+    for (const slot of this.slotsAfter(0, true))
+      if (this.hasValueAt(slot)) ranges.add(slot, this.keyAt(slot));
     return ((this.aids ?? this.createAids()).ranges = ranges);
   }
 
@@ -398,6 +437,7 @@ export class KeyTable {
 
   private unlink(slot: number): void {
     const [previous, next] = [this.field(slot, PREVIOUS), this.field(slot, NEXT)];
+    this.tombstones.unlink(previous, slot, next);
     this.setField(previous, NEXT, next);
     this.setField(next, PREVIOUS, previous);
   }

@@ -33,6 +33,7 @@ import { MAX_LEAP } from "./limits.ts";
 import type { LWWOptions } from "./lww-map.ts";
 import { allReplaced, isAscending, recentlyReplaced } from "./replaced-writes.ts";
 import type { ReplacedWrite } from "./replaced-writes.ts";
+import type { KeyTable } from "./key-table.ts";
 import { SiblingTable } from "./sibling-table.ts";
 import {
   isGone,
@@ -46,6 +47,9 @@ import {
 } from "./siblings.ts";
 import type { Sibling, SiblingRow } from "./siblings.ts";
 import { ValueGuard } from "./values.ts";
+
+/** Up to this number of tombstones, `keys` passes them one by one. */
+const SCANNED_TOMBSTONES = 512;
 
 export class ORMap<V> extends DeltaStore<Sibling<V>> {
   readonly clock: HybridClock;
@@ -90,16 +94,14 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   /** Returns an iterator over all keys that have a value. */
   *keys(): IterableIterator<string> {
+    // The index skips tombstones, but is slower for each key because it allocates the string.
+    if (this.tombstones > SCANNED_TOMBSTONES) return yield* this.keyIndex().keys("");
     for (const [key, siblings] of this.#table.rows) if (!isGone(siblings)) yield key;
   }
 
   /** @internal */
-  *keysWith(prefix: string): IterableIterator<string> {
-    const keys = this.#table.index();
-    for (const slot of keys.slots(prefix)) {
-      const key = keys.keyAt(slot);
-      if (this.has(key)) yield key;
-    }
+  keyIndex(): KeyTable {
+    return this.#table.index();
   }
 
   /** @internal */

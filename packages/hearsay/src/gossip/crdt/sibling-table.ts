@@ -11,6 +11,9 @@ import { KEPT_AFTER } from "./replaced-writes.ts";
 import { isGone } from "./siblings.ts";
 import type { Sibling, SiblingRow } from "./siblings.ts";
 
+/** The value in the index of a key that is not deleted. */
+const PRESENT = new Uint8Array(0);
+
 export class SiblingTable<V> {
   /** The rows of each key, latest first. */
   readonly rows: Map<string, readonly SiblingRow<V>[]> = new Map();
@@ -34,13 +37,13 @@ export class SiblingTable<V> {
   }
 
   /**
-   * Returns an index of the keys of `rows` in the same order, for listing by prefix. A small table
-   * builds the index only on the first call.
+   * Returns an index of the keys of `rows` in the same order, in which only deleted keys lack a
+   * value. A small table builds the index only on the first call.
    */
   index(): KeyTable {
     if (this.#index === undefined) {
       this.#index = new KeyTable(seededHash(this.#replica));
-      for (const key of this.rows.keys()) this.#index.set(key, undefined);
+      for (const [key, rows] of this.rows) this.#index.set(key, isGone(rows) ? undefined : PRESENT);
     }
     return this.#index;
   }
@@ -86,9 +89,11 @@ export class SiblingTable<V> {
     }
     if (siblings.length > 0) {
       const index = this.rows.size < LEAF_KEYS ? this.#index : this.index();
-      if (known === undefined || isRevived) index?.set(key, undefined);
+      const isNowGone = isGone(siblings);
+      if (known === undefined || isNowGone !== wasGone)
+        index?.set(key, isNowGone ? undefined : PRESENT);
       this.rows.set(key, siblings);
-      if (isGone(siblings)) this.deleted++;
+      if (isNowGone) this.deleted++;
     }
     const values = siblings.reduce(
       (sum, { value }) => sum + (value?.value === undefined ? 0 : 1),

@@ -7,7 +7,12 @@ import type { PageQuery } from "./key-pages.ts";
 function pageOf(keys: Set<string>, query: PageQuery, node = new FakeNode()): KeyPage<string> {
   return new KeyPage(
     node,
-    (prefix) => [...keys].filter((key) => key.startsWith(prefix)),
+    {
+      sortedKeys: (prefix, after) =>
+        [...keys]
+          .filter((key) => key.startsWith(prefix) && (after === undefined || key > after))
+          .sort(),
+    },
     query,
     (key) => (keys.has(key) ? key : undefined),
   );
@@ -53,16 +58,13 @@ it("a full last page has no next", () => {
   expect([itemsOf(page), page.next]).toEqual([["a", "b"], undefined]);
 });
 
-it("many listings share their room, and each is whole after several passes with pauses", () => {
-  const keys = new Set(Array.from({ length: 3000 }, (_, i) => String((i * 7919) % 3000)));
-  const others = Array.from({ length: 200 }, () => pageOf(keys, {}).items.items[Symbol.iterator]());
-  for (const other of others) expect(other.next()).toEqual({ done: false, value: undefined });
-  let passes = 0;
-  const page = new KeyPage(new FakeNode(), () => (passes++, keys), {}, String);
-  const items = itemsOf(page);
-  for (const other of others) other.return?.();
-  expect(items).toEqual([...keys].sort());
-  expect(passes).toBe(5);
+it("a page reads only one key beyond its limit", () => {
+  let reads = 0;
+  function* sortedKeys(): Generator<string> {
+    while (reads < 1000) yield String(1000 + reads++);
+  }
+  const page = new KeyPage(new FakeNode(), { sortedKeys }, { limit: 3 }, String);
+  expect([itemsOf(page), page.next, reads]).toEqual([["1000", "1001", "1002"], "1002", 4]);
 });
 
 it("a listing fails if its node ends meanwhile", () => {

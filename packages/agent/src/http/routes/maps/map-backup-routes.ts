@@ -109,7 +109,7 @@ function* exportedLines(
     sourceCluster,
   });
   let keys = 0;
-  for (const line of new KeyPage(node, () => map.keys(), {}, lineOf).items.items) {
+  for (const line of new KeyPage(node, map, {}, lineOf).items.items) {
     if (line !== undefined) keys++;
     yield line ?? "";
   }

@@ -31,7 +31,7 @@ export function entriesOf(
     const all = map.all(key);
     return all.length === 0 ? undefined : { key, value: all[0], ...severalOf(all) };
   };
-  return new KeyPage(node, (prefix) => map.keys({ prefix }), which, entryOf);
+  return new KeyPage(node, map, which, entryOf);
 }
 
 /** Returns the field `values` if a key has several concurrent values. */

@@ -106,7 +106,7 @@ export function setRoutes(node: SetNode): readonly Route[] {
         const open = node.set(set);
         await open.ready();
         const elementOf = (element: string) => (open.has(element) ? element : undefined);
-        const page = new KeyPage(node, (prefix) => open.values({ prefix }), query, elementOf);
+        const page = new KeyPage(node, open, query, elementOf);
         return {
           set,
           elements: page.items,

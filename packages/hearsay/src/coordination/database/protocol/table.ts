@@ -89,6 +89,11 @@ export class DurableTable {
     return this.rows.keys(prefix);
   }
 
+  /** Like `keys`, but in ascending order, and starting behind `after`. */
+  sortedKeys(prefix: string, after: string | undefined): Iterable<string> {
+    return this.rows.sortedKeys(prefix, after);
+  }
+
   /** How many bytes of values a write would add. */
   growth(key: string, value: Uint8Array, expires: boolean): number {
     const replaced = this.hasValue(key) ? this.weight(key, this.rows.find(key)) : 0;

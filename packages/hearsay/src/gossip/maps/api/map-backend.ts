@@ -122,7 +122,7 @@ export interface ReplicaChecks {
 }
 
 /** The local rows of a map that a database stores. */
-export interface MapTable extends Pick<MapStore, "size" | "values" | "keys"> {
+export interface MapTable extends Pick<MapStore, "size" | "values" | "keys" | "sortedKeys"> {
   /** The estimated memory use of all rows. */
   readonly bytes: number;
   /** The number of tombstones. */

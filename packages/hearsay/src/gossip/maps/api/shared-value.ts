@@ -351,7 +351,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /** The local keys and values, whether the map is in memory or durable. */
-  protected get contents(): Pick<MapStore, "size" | "values" | "keys"> | undefined {
+  protected get contents(): Pick<MapStore, "size" | "values" | "keys" | "sortedKeys"> | undefined {
     return this.#table ?? this.store;
   }
 
@@ -418,14 +418,28 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /** @throws HearsayError `ERR_OPTION` */
   protected chosenKeys(options: KeyOptions): IterableIterator<string> {
     const { prefix } = KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED));
-    // Report instead of throwing, because an exception would abort a loop over `node.maps()`, which
-    // also visits the maps of adapters.
-    if (this.isPartial && !this.#hasReportedPartial) {
-      this.#hasReportedPartial = true;
-      const message = `iterating ${JSON.stringify(this.name)} yields only recently used sessions, because only the database has all sessions: use all() or clear() of the session store`;
-      this.ports.trouble(new HearsayError("ERR_OPTION", message));
-    }
+    this.#reportPartial();
     return this.#keysWith(prefix);
+  }
+
+  /**
+   * @internal Returns the local keys with a prefix in ascending order, starting behind `after`. A
+   * key may have been deleted by the time it is yielded. The agent's listings use this method.
+   */
+  sortedKeys(prefix: string, after: string | undefined): Iterable<string> {
+    this.#reportPartial();
+    return this.contents?.sortedKeys(prefix, after) ?? [];
+  }
+
+  /**
+   * Reports instead of throwing, because an exception would abort a loop over `node.maps()`, which
+   * also visits the maps of adapters.
+   */
+  #reportPartial(): void {
+    if (!this.isPartial || this.#hasReportedPartial) return;
+    this.#hasReportedPartial = true;
+    const message = `iterating ${JSON.stringify(this.name)} yields only recently used sessions, because only the database has all sessions: use all() or clear() of the session store`;
+    this.ports.trouble(new HearsayError("ERR_OPTION", message));
   }
 
   /**

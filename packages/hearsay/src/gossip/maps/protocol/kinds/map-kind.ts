@@ -23,7 +23,7 @@ import type {
   ValueField,
 } from "../../../crdt/index.ts";
 import type { CounterCompaction, CompactedStore } from "../counter/compaction.ts";
-import type { DeletedKeys } from "../../../crdt/index.ts";
+import type { DeletedKeys, KeyTable } from "../../../crdt/index.ts";
 import type { Destruction } from "../destruction.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 
@@ -46,11 +46,8 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   scan(): IterableIterator<readonly Row<V>[]>;
   /** @internal The table that stores the rows, if the CRDT has exactly one row per key. */
   readonly table?: object;
-  /**
-   * @internal Uses an index to list the keys that have a value and start with `prefix`.
-   * @default all keys are scanned
-   */
-  keysWith?(prefix: string): Iterable<string>;
+  /** @internal An index of the keys, for a CRDT whose rows are not packed. */
+  keyIndex?(): KeyTable;
   /**
    * Merges individual rows. `context` has the writes that the sender has seen, if it sends them.
    */
