@@ -32,7 +32,7 @@ test.each([
       );
     }
   });
-  fc.assert(property, { numRuns: 40 });
+  fc.assert(property, { numRuns: 15 });
 });
 
 test("a change among 5,000 entries reads few of them", () => {

@@ -158,16 +158,30 @@ function diffOf<Meta>(changes: readonly PresenceChange[]): PresenceDiff<Meta> {
   return { joins, leaves, updates };
 }
 
+const SOURCE = Symbol("source");
+
+interface LazyPresent {
+  readonly key: string;
+  readonly [SOURCE]: { readonly entries: KeyEntries; parsed?: Present };
+}
+
+/**
+ * All lazy entries share this getter. V8 allocates a getter of an object literal in the old
+ * generation, where it would keep its entries alive until a full collection.
+ */
+const LAZY_METAS: PropertyDescriptor = {
+  enumerable: true,
+  get(this: LazyPresent) {
+    const source = this[SOURCE];
+    return (source.parsed ??= presentOf(this.key, source.entries)).metas;
+  },
+};
+
 /** Many watchers only need the key, so the `metas` of a crowded key are parsed on first use. */
 function changedOf<Meta>(key: string, entries: KeyEntries): Present<Meta> {
   if (entries.size <= EAGER_METAS) return presentOf(key, entries);
-  let present: Present<Meta> | undefined;
-  return {
-    key,
-    get metas() {
-      return (present ??= presentOf(key, entries)).metas;
-    },
-  };
+  const present = Object.defineProperty({ key }, SOURCE, { value: { entries } });
+  return Object.defineProperty(present, "metas", LAZY_METAS) as Present<Meta>;
 }
 
 function presentOf<Meta>(key: string, entries: KeyEntries): Present<Meta> {
