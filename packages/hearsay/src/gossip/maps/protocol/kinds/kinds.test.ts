@@ -1,5 +1,5 @@
-import { expect, test } from "vitest";
-import { LWWMap } from "../../../crdt/index.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { KeyTable, LWWMap } from "../../../crdt/index.ts";
 import { Scene } from "../test/scene.ts";
 import { LAST_WRITER } from "./last-writer.ts";
 import { mapValue } from "./map-kind.ts";
@@ -15,6 +15,24 @@ test("a store lists the keys with a value by prefix, also if its type has no ind
   scene.delete(ann, "user/2");
   expect([...ann.store.keys()].sort()).toEqual(["old/user/4", "user/1", "user/3"]);
   expect([...ann.store.keys("user/")].sort()).toEqual(["user/1", "user/3"]);
+  expect([...ann.store.sortedKeys("", undefined)]).toEqual(["old/user/4", "user/1", "user/3"]);
+  expect([...ann.store.sortedKeys("user/", "user/1")]).toEqual(["user/3"]);
+});
+
+test("an observed-remove store lists its keys in both orders among many tombstones", () => {
+  const scene = new Scene(OBSERVED_REMOVE as MapKind);
+  const ann = scene.node("ann");
+  const keys = Array.from({ length: 700 }, (_, i) => `key ${i}`);
+  for (const key of keys) scene.write(ann, key);
+  for (const key of keys) if (!key.endsWith("00")) scene.delete(ann, key);
+  scene.write(ann, "key 250");
+  const lasting = [1, 2, 3, 4, 5, 6].map((i) => `key ${i}00`);
+  const visits = vi.spyOn(KeyTable.prototype, "hasValueAt");
+  onTestFinished(() => visits.mockRestore());
+  expect([...ann.store.keys()]).toEqual([...lasting, "key 250"]);
+  // The index is asked about seven keys, and about the seven runs of tombstones before them.
+  expect(visits).toHaveBeenCalledTimes(14);
+  expect([...ann.store.sortedKeys("key 2", "key 1")]).toEqual(["key 200", "key 250"]);
 });
 
 test("the size of a last-writer value is its length, and a deletion has none", () => {
