@@ -49,6 +49,15 @@ const groups = [
   { name: "platform", test: /platform.process-nodes\.ts$/u },
 ];
 
+/**
+ * The chunks that every client command loads, with the imports of their modules. As separate files,
+ * these modules take longer to find and open than to run.
+ */
+const commandGroups = [
+  { name: "commands", test: /(?:agent.src.commands.command|terminal.src.(?:printable|file-text))\.ts$/u },
+  { name: "client", test: /agent.src.client.client-of\.ts$/u },
+];
+
 export async function library() {
   const sources = [...filesIn("hearsay/src"), ...filesIn("simulator/src")];
   await subpaths(
@@ -88,7 +97,12 @@ export async function agent() {
   // The source maps give stack traces their files and lines. They omit the sources, which would
   // duplicate the library and all dependencies.
   await bundle("agent", { input, external }, [
-    { format: "cjs", dir: "dist", sourcemapExcludeSources: true },
+    {
+      format: "cjs",
+      dir: "dist",
+      sourcemapExcludeSources: true,
+      codeSplitting: { groups: commandGroups },
+    },
   ]);
   const dashboard = JSON.stringify(await page("dashboard"));
   write("agent/dist/page/files.json", dashboard);

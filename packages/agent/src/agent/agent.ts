@@ -281,8 +281,7 @@ async function demoTransport(
 ): Promise<{ transport?: Transport }> {
   if (env["HEARSAY_DEMO"] !== "1" || process.send === undefined) return {};
   const { CuttableTransport } = await import("./cuttable-transport.ts");
-  const { udpTcp } = await import("hearsay/internal");
-  return { transport: CuttableTransport.underParent(udpTcp({ bind: formatHostPort(bind) })) };
+  return { transport: CuttableTransport.underParent(formatHostPort(bind)) };
 }
 
 /** Applies the key changes of `serf keys`, issued at any member, to the keyring file too. */

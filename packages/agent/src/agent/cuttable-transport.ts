@@ -10,7 +10,7 @@
  * @module
  */
 import type { Address } from "hearsay/kernel";
-import { INERT_STREAM } from "hearsay/internal";
+import { INERT_STREAM, udpTcp } from "hearsay/internal";
 import type {
   StreamListener,
   Transport,
@@ -28,8 +28,8 @@ export class CuttableTransport implements Transport {
   }
 
   /** Creates a transport that the parent process controls through IPC messages. */
-  static underParent(inner: Transport): CuttableTransport {
-    const transport = new CuttableTransport(inner);
+  static underParent(bind: string): CuttableTransport {
+    const transport = new CuttableTransport(udpTcp({ bind }));
     process.on("message", (addresses: readonly string[]) => transport.cut(addresses));
     // The IPC channel must not keep the agent alive.
     process.channel?.unref();

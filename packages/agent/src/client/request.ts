@@ -4,7 +4,6 @@
  * @module
  */
 import { request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import { afterPendingReads } from "./timer.ts";
@@ -73,7 +72,8 @@ export async function request(
 ): Promise<AgentAnswer> {
   const signal = typeof limit === "number" ? undefined : limit;
   const url = new URL(`${at.includes("://") ? at : `http://${at}`}${path}`);
-  const send = url.protocol === "https:" ? httpsRequest : httpRequest;
+  // Most agents are local, and loading TLS takes several milliseconds.
+  const send = url.protocol === "https:" ? (await import("node:https")).request : httpRequest;
   return new Promise((resolve, reject) => {
     // A keep-alive connection would keep the process running.
     const sent = send(url, { ...options, signal, agent: false });
