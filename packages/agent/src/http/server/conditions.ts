@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import { ApiError } from "./errors.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
+import { JsonText } from "./json-pieces.ts";
 
 const OF_TAGS = ["If-Match", "If-None-Match"] as const;
 const ALL = [...OF_TAGS, "If-Modified-Since", "If-Unmodified-Since", "If-Range"] as const;
@@ -14,7 +15,8 @@ const TAG = /(?:W\/)?"[^"]*"/gu;
 
 /** Computes the ETag of a value. Equal values have equal ETags on all agents. */
 export function entityTagOf(value: unknown): string {
-  const digest = createHash("sha256").update(JSON.stringify(value)).digest("hex");
+  const { text } = value instanceof JsonText ? value : new JsonText(value);
+  const digest = createHash("sha256").update(text).digest("hex");
   return `"${digest.slice(0, 32)}"`;
 }
 

@@ -27,6 +27,15 @@ export class Listing<T> {
   }
 }
 
+/** A top-level field of a response that is serialized early, because its text is needed twice. */
+export class JsonText {
+  readonly text: string;
+
+  constructor(value: unknown) {
+    this.text = JSON.stringify(value);
+  }
+}
+
 /** A response type in which a `Listing` may replace any array. */
 export type Listed<T> = {
   [K in keyof T]: T[K] | (T[K] extends readonly (infer I)[] ? Listing<I | Listed<I>> : never);
@@ -57,7 +66,9 @@ export function listing<T, U>(items: Iterable<T>, convert: (item: T) => U | unde
  * properties have been written.
  */
 export function* jsonParts(value: unknown, level = 0): Generator<string, void> {
-  if (!isSplit(value, level)) {
+  if (value instanceof JsonText) {
+    yield value.text;
+  } else if (!isSplit(value, level)) {
     yield JSON.stringify(value) ?? "null";
   } else if (value instanceof Listing) {
     yield* listParts(value.items, level, true);

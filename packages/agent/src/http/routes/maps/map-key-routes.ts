@@ -20,6 +20,7 @@ import { addedSchema, valueSchema, writtenSchema } from "../../../answers/maps.t
 import { entityTagOf, hasConditions, requireConditions } from "../../server/conditions.ts";
 import { ApiError } from "../../server/errors.ts";
 import type { ApiRequest } from "../../server/exchange.ts";
+import { JsonText } from "../../server/json-pieces.ts";
 import { jsonValue } from "../../server/json-value.ts";
 import { amountSchema, severalOf, outcomeOf } from "./map-json.ts";
 import {
@@ -112,8 +113,9 @@ function readingKeyRoute(node: MapNode): Route {
       if (isRemote) await laterTurn();
       else if (isTurnOver()) await nextTurn();
       if (value !== undefined) {
-        answerHeaders["etag"] = entityTagOf(value);
-        return { map, key, value, ...severalOf(values) };
+        const json = new JsonText(value);
+        answerHeaders["etag"] = entityTagOf(json);
+        return { map, key, value: json, ...severalOf(values) };
       }
       if (open?.has(key) === true && open.get(key) === undefined) throw notJson(map, key);
       throw notFound(map, key);
