@@ -9,6 +9,7 @@ import { createNode } from "hearsay";
 import { postgresArbiter } from "hearsay/arbiters";
 import { Redis } from "ioredis";
 import { Pool } from "pg";
+import { SECRET } from "../harness/secret.mjs";
 
 /** This equals the duration of a hearsay lease with the `lan` preset. */
 const REDIS_TTL_MS = 5000;
@@ -29,7 +30,7 @@ export const LOCKS = {
 };
 
 async function hearsay({ name, seeds }, policy, counts) {
-  const node = createNode({ name, seeds, bind: "127.0.0.1:0" });
+  const node = createNode({ name, seeds, bind: "127.0.0.1:0", secret: SECRET });
   node.on("trouble", () => {});
   await node.start();
   await node.ready();

@@ -1,13 +1,16 @@
 /**
  * Compares `node.lock` with `pg_advisory_lock` and a Redis lock. It measures the time until a
  * waiter gets the lock of a killed or paused holder, the load on the database while locks are held,
- * and locks per second. Everything runs on loopback, with the `lan` preset.
+ * and locks per second. Everything runs on loopback, with the `lan` preset. Only hearsay encrypts.
  *
  *     node bench/locks/locks.mjs [ROUNDS]                     needs PostgreSQL and redis-server
  *     node bench/locks/locks.mjs failover [ROUNDS]            only the failover times
  *     node bench/locks/locks.mjs rates [ROUNDS] [--ms 1500]   only locks per second, compared with
  *                                                             Redis and with `lock-floor.mjs`
  *
+ * Three processes compete for one name, or use ten names each. In the third workload, a single
+ * process, which is not the leader, takes one lock at a time. `--warm-ms` sets the warm-up of each
+ * workload.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -37,10 +40,13 @@ const CLIENTS = { ...LOCKS, floor: minimalLock };
 const WORKLOADS = {
   "one name": () => ["lock"],
   "30 names": (i) => Array.from({ length: 10 }, (_, key) => `${i} ${key}`),
+  // The first process is the oldest member, and therefore the leader.
+  "one caller": (i) => (i === PROCESSES - 1 ? ["own lock"] : []),
 };
 
 const args = process.argv.slice(2);
 const rateMs = Number(option(args, "ms", 1500));
+const warmUpMs = Number(option(args, "warm-ms", WARM_UP_MS));
 
 if (isChild()) serveLocks();
 else if (args[0] === "rates") await compareRates(Number(args[1] ?? 3));
@@ -76,7 +82,8 @@ function serveLocks() {
       const loop = async (key) => {
         while (milliseconds() < end) await clients[0].lock(key, count);
       };
-      await Promise.all(keys.map(loop));
+      // A process without keys still serves the others, so its CPU time counts.
+      await Promise.all([...keys.map(loop), sleep(ms)]);
       const { user, system } = process.cpuUsage(before);
       return { locks, cpu: user + system };
     },
@@ -138,7 +145,11 @@ async function compareRates(rounds) {
       row("CPU per lock, µs", workload, "cpu"),
     ]);
     table(["", ...kinds, "ratio to Redis", "ratio to floor"], rows);
-    for (const [workload, times] of Object.entries({ "one name": 0.5, "30 names": 1 })) {
+    for (const [workload, times] of Object.entries({
+      "one name": 0.5,
+      "30 names": 1,
+      "one caller": undefined,
+    })) {
       const [ours, theirs, floor] = rates.map((one) => quantile(one[workload].perSecond, 0.5));
       reportGoal(`locks/s, ${workload}`, ours, {
         peer: "Redis",
@@ -229,7 +240,7 @@ function ratesOf(kind, servers, rounds, serverCpu = () => 0) {
       rates[workload] = { perSecond: [], cpu: [] };
       const cycle = (ms) =>
         Promise.all(children.map((child, i) => child.ask({ type: "cycle", keys: keysOf(i), ms })));
-      await cycle(WARM_UP_MS);
+      await cycle(warmUpMs);
       for (let round = 0; round < rounds; round++) {
         const before = serverCpu();
         const answers = await cycle(rateMs);

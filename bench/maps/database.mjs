@@ -27,6 +27,7 @@ import { PgBouncer } from "../../interop/test/pgbouncer.mjs";
 import { PostgresServer } from "../../interop/test/postgres-server.mjs";
 import { Child, isChild, milliseconds, option, serve } from "../harness/children.mjs";
 import { digits, median, printMachine, spread, table } from "../harness/measure.mjs";
+import { SECRET } from "../harness/secret.mjs";
 
 const KEYS = Array.from({ length: 1000 }, (_, i) => `key ${i}`);
 const LOADED_KEYS = 100_000;
@@ -94,9 +95,8 @@ async function compare(args) {
 }
 
 async function startNode(pool) {
-  const secret = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
   const name = `bench-${process.pid}`;
-  const node = createNode({ name, bind: "127.0.0.1:0", secret, database: postgres(pool) });
+  const node = createNode({ name, bind: "127.0.0.1:0", secret: SECRET, database: postgres(pool) });
   await node.start();
   await node.ready();
   return node;

@@ -1,6 +1,6 @@
 /**
- * Compares a shared map with Redis. It measures reads, writes, acknowledged writes, and the time
- * until another process sees a write.
+ * Compares a shared map with Redis. It measures reads, writes, acknowledged writes, atomic
+ * additions and updates, and the time until another process sees a write. Only hearsay encrypts.
  *
  *     npm run build && npm install --no-save ioredis
  *     node bench/maps/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD]
@@ -18,6 +18,10 @@
  * `WAIT 1`). With `copies: "all"`, the write has reached every other replica, in both systems. A
  * second process watches the map, or subscribes to Redis's notifications for the key and then reads
  * the value. The reported time is from the call of `set` until the second process has the value.
+ *
+ * `add` and `update` use a map with `policy: "majority"`, and the caller is not the map's leader.
+ * Redis runs `INCR`, or `GET` and a compare-and-swap in Lua. It then waits for as many replicas as
+ * make a majority. `--only majority` selects these rows.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -25,6 +29,7 @@ import { fileURLToPath } from "node:url";
 import { startRedis } from "../harness/beside-redis.mjs";
 import { askAll, Child, isChild, milliseconds, option, serve, sum } from "../harness/children.mjs";
 import { printMachine, quantile, spread, table } from "../harness/measure.mjs";
+import { SECRET } from "../harness/secret.mjs";
 
 const FILE = fileURLToPath(import.meta.url);
 const KEYS = 1000;
@@ -45,7 +50,20 @@ const CALLS = [
   ["acknowledged writes, one at a time", "keep", 1],
   [`acknowledged writes, ${AT_ONCE} at a time`, "keep", AT_ONCE],
   ["writes that all replicas acknowledge", "share", 1],
+  ["add with a majority, one at a time", "add", 1],
+  [`add with a majority, ${AT_ONCE} at a time`, "add", AT_ONCE],
+  ["update with a majority, one at a time", "update", 1],
+  [`update with a majority, ${AT_ONCE} at a time`, "update", AT_ONCE],
 ];
+
+const SWAP =
+  'if (redis.call("get", KEYS[1]) or "") ~= ARGV[1] then return 0 end redis.call("set", KEYS[1], ARGV[2]) return 1';
+
+/** Returns the next version of a value that is about `bytes` long in JSON. */
+const revised = (old, bytes) => ({
+  version: (old?.version ?? 0) + 1,
+  text: old?.text ?? "x".repeat(Math.max(0, bytes - 25)),
+});
 
 const SEEN = "ms until another process sees a write";
 
@@ -107,7 +125,8 @@ async function warmUp({ children }, kinds, calls, bytes) {
 
 async function startNodes(holders) {
   const children = Array.from({ length: holders }, () => new Child(FILE));
-  const [first, ...others] = children;
+  // The last child starts first, and leads as the oldest member. The first child makes the calls.
+  const [first, ...others] = children.toReversed();
   const { address } = await first.ask({ type: "start", system: "hearsay" });
   await askAll(others, { type: "start", system: "hearsay", at: address });
   return { children, servers: [], end: () => children.forEach((child) => child.end()) };
@@ -154,16 +173,24 @@ const clients = {
   async hearsay(at) {
     const { bytesEncoding, createNode } = await import("hearsay");
     const seeds = at === undefined ? [] : [at];
-    const node = createNode({ name: `n${process.pid}`, bind: "127.0.0.1:0", seeds });
+    const node = createNode({
+      name: `n${process.pid}`,
+      bind: "127.0.0.1:0",
+      seeds,
+      secret: SECRET,
+    });
     await node.start();
     const map = node.map("bench", { encoding: bytesEncoding });
-    await map.ready();
+    const agreed = node.map("agreed", { policy: "majority" });
+    await Promise.all([map.ready(), agreed.ready()]);
     return {
       address: node.address,
       get: (key) => map.get(key),
       set: (key, value) => map.set(key, value),
       keep: (key, value) => map.set(key, value, { copies: 1 }),
       share: (key, value) => map.set(key, value, { copies: "all" }),
+      add: (key) => agreed.add(`sum ${key}`, 1),
+      update: (key, { length }) => agreed.update(`record ${key}`, (old) => revised(old, length)),
       watch(onValue) {
         map.watch(({ key, value }) => {
           if (key === "shown") onValue(value);
@@ -174,16 +201,27 @@ const clients = {
   async redis(port, replicas) {
     const { default: Redis } = await import("ioredis");
     const client = new Redis({ port, host: "127.0.0.1" });
-    const keepAt = (wanted) => async (key, value) => {
-      const [, copies] = await Promise.all([client.set(key, value), client.wait(wanted, 10_000)]);
+    client.defineCommand("swap", { numberOfKeys: 1, lua: SWAP });
+    const confirmed = async (write, wanted) => {
+      const [result, copies] = await Promise.all([write, client.wait(wanted, 10_000)]);
       if (copies < wanted) throw new Error("a replica does not answer");
+      return result;
     };
+    const majority = Math.ceil(replicas / 2);
     return {
       address: port,
       get: (key) => client.getBuffer(key),
       set: (key, value) => client.set(key, value),
-      keep: keepAt(1),
-      share: keepAt(replicas),
+      keep: (key, value) => confirmed(client.set(key, value), 1),
+      share: (key, value) => confirmed(client.set(key, value), replicas),
+      add: (key) => confirmed(client.incr(`sum ${key}`), majority),
+      async update(key, { length }) {
+        for (;;) {
+          const old = await client.get(`record ${key}`);
+          const text = JSON.stringify(revised(JSON.parse(old), length));
+          if (await confirmed(client.swap(`record ${key}`, old ?? "", text), majority)) return;
+        }
+      },
       async watch(onValue) {
         const listener = new Redis({ port, host: "127.0.0.1" });
         listener.on("message", async (channel) => {

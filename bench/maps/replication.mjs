@@ -1,6 +1,6 @@
 /**
  * Measures first copies and repairs of a map at several round-trip times, compared with Redis's
- * full synchronization.
+ * full synchronization. Only hearsay encrypts.
  *
  *     npm run build
  *     node bench/maps/replication.mjs [--rtt 0,1,80] [--keys 100000,1000000] [--bytes 8] [--gossip]
@@ -29,6 +29,7 @@ import { askAll, Child, isChild, milliseconds, option, serve, sum } from "../har
 import { freePortRange, startProxy } from "../harness/latency.mjs";
 import { watchLoop } from "../harness/event-loop.mjs";
 import { digits, printMachine, table } from "../harness/measure.mjs";
+import { SECRET } from "../harness/secret.mjs";
 
 const HOST = "127.0.0.1";
 /** Repairs are measured in maps of up to this size. */
@@ -184,7 +185,7 @@ function answersOfChild() {
   let isStarted = true;
   return {
     async start({ options }) {
-      node = createNode(options);
+      node = createNode({ secret: SECRET, ...options });
       await node.start();
     },
     /**
@@ -192,7 +193,7 @@ function answersOfChild() {
      * `open`.
      */
     createGossip({ options }) {
-      node = createGossip(options);
+      node = createGossip({ secret: SECRET, ...options });
       isStarted = false;
     },
     async open({ keys }) {

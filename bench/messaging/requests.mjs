@@ -1,6 +1,6 @@
 /**
  * Measures requests between two processes, compared with NATS (Debian's nats-server) and with HTTP
- * on keep-alive connections.
+ * on keep-alive connections. Only hearsay encrypts.
  *
  *     npm run build
  *     node bench/messaging/requests.mjs [seconds=3] [--rounds 3] [--in-flight 1,64,1000]
@@ -18,6 +18,7 @@ import { createNode } from "hearsay";
 import { connect } from "nats";
 import { startBroker } from "../harness/broker.mjs";
 import { printMachine, spread, table } from "../harness/measure.mjs";
+import { SECRET } from "../harness/secret.mjs";
 
 const NO_BROKER = { port: 0, cpu: () => 0, end() {} };
 const WARM_UP_SECONDS = 1;
@@ -84,7 +85,7 @@ async function answerAll(way, port) {
     process.send(user + system);
   });
   if (way === "hearsay") {
-    const node = createNode({ name: "answerer", bind: "127.0.0.1:0" });
+    const node = createNode({ name: "answerer", bind: "127.0.0.1:0", secret: SECRET });
     await node.start();
     node.handle("price", answer);
     return process.send({ at: node.address });
@@ -114,7 +115,7 @@ async function askAll(way, at, inFlight, seconds) {
 }
 
 async function askHearsay(at) {
-  const node = createNode({ name: "asker", bind: "127.0.0.1:0" });
+  const node = createNode({ name: "asker", bind: "127.0.0.1:0", secret: SECRET });
   await node.start();
   await node.join(at);
   return () => node.requestTo("answerer", "price", question);
