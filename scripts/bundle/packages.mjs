@@ -54,7 +54,10 @@ const groups = [
  * these modules take longer to find and open than to run.
  */
 const commandGroups = [
-  { name: "commands", test: /(?:agent.src.commands.command|terminal.src.(?:printable|file-text))\.ts$/u },
+  {
+    name: "commands",
+    test: /(?:agent.src.commands.command|terminal.src.(?:printable|file-text))\.ts$/u,
+  },
   { name: "client", test: /agent.src.client.client-of\.ts$/u },
 ];
 
