@@ -122,13 +122,15 @@ export interface ReplicaChecks {
 }
 
 /** The local rows of a map that a database stores. */
-export interface MapTable extends Pick<MapStore, "size" | "values" | "keys" | "sortedKeys"> {
+export interface MapTable extends Pick<MapStore, "size" | "values" | "keys"> {
   /** The estimated memory use of all rows. */
   readonly bytes: number;
   /** The number of tombstones. */
   readonly deleted: number;
   /** The part of `bytes` that the tombstones use. */
   readonly deletedBytes: number;
+  /** @internal */
+  sortedKeys(prefix: string, after: string | undefined): Iterable<string>;
   row(key: string): { readonly expiresAt: number | undefined } | undefined;
 }
 

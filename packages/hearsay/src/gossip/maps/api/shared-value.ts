@@ -351,7 +351,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /** The local keys and values, whether the map is in memory or durable. */
-  protected get contents(): Pick<MapStore, "size" | "values" | "keys" | "sortedKeys"> | undefined {
+  protected get contents(): Pick<MapStore, "size" | "values" | "keys"> | undefined {
     return this.#table ?? this.store;
   }
 
@@ -428,7 +428,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    */
   sortedKeys(prefix: string, after: string | undefined): Iterable<string> {
     this.#reportPartial();
-    return this.contents?.sortedKeys(prefix, after) ?? [];
+    return (this.#table ?? this.store)?.sortedKeys(prefix, after) ?? [];
   }
 
   /**
