@@ -10,6 +10,8 @@ import { importedSchema } from "../answers/maps.ts";
 import type { ImportedJson } from "../answers/maps.ts";
 import { emptyBackup, readBackup, strictest } from "../files/backup-format.ts";
 import type { BackupEntry, BackupLine, ClusterName, Durability } from "../files/backup-format.ts";
+import { readLines } from "../files/backup-lines.ts";
+import type { TextLine } from "../files/backup-lines.ts";
 import { TwoPasses } from "../files/two-passes.ts";
 import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
@@ -28,6 +30,14 @@ const MEASURES: readonly ((entry: BackupEntry) => number)[] = [
   ({ bytes }) => bytes.length,
   ({ expiresAt }) => expiresAt ?? 0,
 ];
+
+/** What the first pass has found, so that the second pass need not parse the lines again. */
+interface Outline {
+  readonly entries: number;
+  /** The line numbers of the headers and end lines. */
+  readonly framing: ReadonlySet<number>;
+  readonly hasRoundedLines: boolean;
+}
 
 type Send = (text: string, query: object) => Promise<ImportedJson>;
 
@@ -56,10 +66,12 @@ export async function importMap(
   let total: number | undefined;
   try {
     const lines = readBackup(input.first(file === "-" ? terminal.stdin : file));
-    total = await validate(lines, send, terminal.stderr, allowsOtherCluster);
+    const outline = await validate(lines, send, terminal.stderr, allowsOtherCluster);
+    total = outline.entries;
     const report = keyProgress(terminal.stderr, "importing", total);
     await untilSignal(async (stop) => {
-      for await (const batch of batches(readBackup(input.second()))) {
+      const read = outline.hasRoundedLines ? readBackup : readLines;
+      for await (const batch of batches(read(input.second()), outline)) {
         if (stop.aborted) throw new Error("interrupted by a signal");
         const { imported, expired } = await send(batch, {});
         result.imported += imported;
@@ -84,23 +96,27 @@ export async function importMap(
   }
 }
 
-/** Validates a backup, and returns the number of its entries. */
 async function validate(
   lines: AsyncIterable<BackupLine>,
   send: Send,
   stderr: Output,
   allowsOtherCluster: boolean,
-): Promise<number> {
+): Promise<Outline> {
   const report = keyProgress(stderr, "validating");
   const largest: { readonly size: number; readonly line: BackupLine }[] = [];
-  let count = 0;
+  const framing = new Set<number>();
+  let [count, hasRoundedLines] = [0, false];
   let durability: Durability;
   const sources = new Set<ClusterName>();
   for await (const line of lines) {
     if (line.sourceCluster !== undefined && !allowsOtherCluster) sources.add(line.sourceCluster);
     durability = strictest(durability, line.durability);
     if (line.warning !== undefined) stderr.write(`hearsay: warning: ${line.warning}\n`);
-    if (typeof line.content === "string") continue;
+    if (typeof line.content === "string") {
+      framing.add(line.number);
+      continue;
+    }
+    hasRoundedLines ||= line.isRounded === true;
     report(++count);
     for (const [index, measure] of MEASURES.entries()) {
       const size = measure(line.content);
@@ -117,14 +133,18 @@ async function validate(
       throw isInvalid ? new Error(`line ${number}: ${error.message}`) : error;
     });
   }
-  return count;
+  return { entries: count, framing, hasRoundedLines };
 }
 
-async function* batches(lines: AsyncIterable<BackupLine>): AsyncGenerator<string> {
+async function* batches(
+  lines: AsyncIterable<TextLine>,
+  { entries, framing }: Outline,
+): AsyncGenerator<string> {
   let batch: string[] = [];
-  let chars = 0;
-  for await (const { text, content } of lines) {
-    if (typeof content === "string") continue;
+  let [chars, count] = [0, 0];
+  for await (const { number, text } of lines) {
+    if (framing.has(number)) continue;
+    count++;
     if (batch.length === BATCH_LINES || (chars > 0 && chars + text.length > BATCH_CHARS)) {
       yield batch.join("\n");
       [batch, chars] = [[], 0];
@@ -132,6 +152,7 @@ async function* batches(lines: AsyncIterable<BackupLine>): AsyncGenerator<string
     batch.push(text);
     chars += text.length;
   }
+  if (count !== entries) throw new Error("the file has changed since it was validated");
   if (batch.length > 0) yield batch.join("\n");
 }
 

@@ -384,6 +384,13 @@ it("an import reports its progress, and how far it got", async () => {
   expect(result.stderr).toContain("validating: 10000 keys\nimporting: 10000 of 10001 keys\n");
 });
 
+it("an import fails if its file is truncated after the validation", async () => {
+  writeFileSync(file, GOOD.repeat(3));
+  intercept = () => void writeFileSync(file, GOOD);
+  const result = await kv(["import", "changed", file]);
+  expect(result).toMatchObject(failure(1, "the file has changed since it was validated"));
+});
+
 it("an interrupted import or export says what it has written", async () => {
   const agent = new AgentClient(server.address);
   const terminal = new MemoryTerminal({}, [GOOD.repeat(501)]);

@@ -17,18 +17,13 @@
  * makes readers warn. The header of an incomplete export has `missingReplicas`.
  * @module
  */
-import { NOT_UTF8, textDecoder } from "@hearsay/terminal/file-text";
 import { printable } from "@hearsay/terminal/printable";
 import * as z from "zod";
+import { invalid, MAX_BACKUP_LINE_BYTES, readLines } from "./backup-lines.ts";
+import type { Pieces } from "./backup-lines.ts";
 import { hasOversizedNumber, inexactNumber } from "./exact-numbers.ts";
 
 export const BACKUP_TYPE = "application/x-ndjson";
-
-/**
- * The maximum size of one line of a backup, and of one import request, in bytes. A value of 1 MiB
- * fits in base64.
- */
-export const MAX_BACKUP_LINE_BYTES = 2 * 1024 * 1024;
 
 export interface BackupEntry {
   readonly key: string;
@@ -59,17 +54,17 @@ export interface BackupLine {
    * in an end line.
    */
   readonly warning?: string | undefined;
+  /** Whether `text` differs from the input, because a number was rounded. */
+  readonly isRounded?: boolean | undefined;
 }
 
-type ParsedLine = Pick<BackupLine, "content" | "durability" | "sourceCluster" | "warning"> & {
+type ParsedLine = Pick<
+  BackupLine,
+  "content" | "durability" | "sourceCluster" | "warning" | "isRounded"
+> & {
   readonly version?: number;
-  readonly isRounded?: boolean;
   readonly keys?: number | undefined;
 };
-
-export class InvalidBackup extends Error {}
-
-type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 const FORMAT = "hearsay-map";
 const FIELDS = new Set(["key", "value", "base64", "expiresAt"]);
@@ -146,24 +141,21 @@ function isPlainJson(bytes: Buffer): boolean {
 export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
   let [needsEnd, mayRound, hasRounded] = [false, false, false];
   let [last, entries] = [0, 0];
-  const decode = textDecoder();
-  for await (const [number, bytes] of splitLines(pieces)) {
-    // Trimming also removes a carriage return.
-    let text = decode(bytes, true)?.trim();
-    if (text === undefined) throw invalid(number, NOT_UTF8);
-    if (text === "") continue;
+  for await (const line of readLines(pieces)) {
+    const { number } = line;
+    let { text } = line;
     let parsed: ParsedLine;
     try {
       parsed = parseLine(text, mayRound);
     } catch (error) {
       throw invalid(number, printable((error as Error).message));
     }
-    const { content, durability, sourceCluster, keys = entries } = parsed;
+    const { content, durability, sourceCluster, isRounded, keys = entries } = parsed;
     if (content === "header" && needsEnd) break;
     let warning = keys === entries ? parsed.warning : countWarning(number, keys, entries);
     if (typeof content === "string")
       [needsEnd, mayRound] = [content === "header", parsed.version === 1];
-    else if (parsed.isRounded === true) {
+    else if (isRounded === true) {
       // Rewrite the line with the rounded number, because an import sends its batches without the
       // version 1 header that permits rounding.
       text = backupLine(content).trim();
@@ -173,7 +165,7 @@ export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
     }
     last = number;
     entries = typeof content === "string" ? 0 : entries + 1;
-    yield { number, text, content, durability, sourceCluster, warning };
+    yield { number, text, content, durability, sourceCluster, warning, isRounded };
   }
   if (last === 0) throw invalid(1, "the backup is empty; check whether its export failed");
   if (needsEnd) {
@@ -203,30 +195,6 @@ function emptyWarning(cluster: ClusterName | undefined): string | undefined {
 
 function countWarning(line: number, keys: number, entries: number): string {
   return `line ${line}: the end line has "keys":${keys}, but the backup has ${entries}; unless you have filtered or edited the backup, it is damaged`;
-}
-
-/**
- * Splits the input into lines before decoding, so that invalid UTF-8 can be reported with a line
- * number. An overlong line is rejected without reading it to its end.
- */
-async function* splitLines(pieces: Pieces): AsyncGenerator<[number, Buffer]> {
-  let parts: Uint8Array[] = [];
-  let [number, length] = [1, 0];
-  for await (const piece of pieces) {
-    for (let start = 0; start < piece.length;) {
-      const newline = piece.indexOf(0x0a, start);
-      const end = newline < 0 ? piece.length : newline;
-      parts.push(piece.subarray(start, end));
-      length += end - start;
-      if (length > MAX_BACKUP_LINE_BYTES) {
-        throw invalid(number, `expected a line of at most ${MAX_BACKUP_LINE_BYTES} bytes`);
-      }
-      if (newline < 0) break;
-      yield [number++, Buffer.concat(parts)];
-      [parts, length, start] = [[], 0, end + 1];
-    }
-  }
-  yield [number, Buffer.concat(parts)];
 }
 
 /** @param mayRound whether the line belongs to a backup of version 1 */
@@ -306,8 +274,4 @@ function parseTime(text: unknown): number | undefined {
   const iso = time.replace(/[+-]\d\d$/u, "$&00").replace(/([+-]\d\d)(\d\d)$/u, "$1:$2");
   if (timeSchema.safeParse(iso).success) return Date.parse(iso);
   throw new Error('expiresAt: expected a time with its zone, in the form "YYYY-MM-DDThh:mm:ssZ"');
-}
-
-function invalid(line: number, message: string): InvalidBackup {
-  return new InvalidBackup(`line ${line}: ${message}`);
 }

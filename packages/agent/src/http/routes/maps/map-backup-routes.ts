@@ -18,12 +18,11 @@ import {
   backupHeader,
   backupLine,
   describeCluster,
-  InvalidBackup,
-  MAX_BACKUP_LINE_BYTES,
   readBackup,
   strictest,
 } from "../../../files/backup-format.ts";
 import type { BackupEntry, ClusterName, Durability } from "../../../files/backup-format.ts";
+import { InvalidBackup, MAX_BACKUP_LINE_BYTES } from "../../../files/backup-lines.ts";
 import { isTurnOver, nextTurn } from "../../../turns.ts";
 import { ApiError } from "../../server/errors.ts";
 import { textOf } from "../../server/json-pieces.ts";
@@ -160,17 +159,23 @@ function importRoute(node: BackupNode): Route {
       }
       const result = { map: name, imported: 0, expired: 0 };
       /** Returns whether each entry was written. */
-      const write = (step: BackupEntry[], copies: number | "all"): Promise<boolean[]> => {
-        const strict = copies === "all" && { strict: true };
-        return Promise.all(
-          step.map(async (entry) => {
-            await nextTurn();
-            const ttlMs = ttlOf(entry);
-            if (isExpired(ttlMs)) return false;
-            await map.setStored(entry.key, entry.bytes, { ttlMs, copies, ...strict });
-            return true;
-          }),
-        );
+      const write = async (step: BackupEntry[], copies: number | "all"): Promise<boolean[]> => {
+        const writes: Promise<unknown>[] = [];
+        const written: boolean[] = [];
+        await nextTurn();
+        for (const entry of step) {
+          if (isTurnOver()) await nextTurn();
+          const ttlMs = ttlOf(entry);
+          written.push(!isExpired(ttlMs));
+          if (isExpired(ttlMs)) continue;
+          const options = copies === "all" ? { ttlMs, copies, strict: true } : { ttlMs, copies };
+          const pending = map.setStored(entry.key, entry.bytes, options);
+          // A write may fail while this loop waits for its turn. `Promise.all` reports the failure.
+          pending.catch(() => {});
+          writes.push(pending);
+        }
+        await Promise.all(writes);
+        return written;
       };
       const wantsCopy = asked === undefined && !isDurable;
       let lacksCopy = false;
