@@ -1,9 +1,10 @@
 /**
- * The claims of one member. Calls that only wait for a lock are queued by key, so that a change of
- * the replicated state need not visit them.
+ * The claims of one member. The claims of locks are indexed by key, so that a change of the
+ * replicated state visits neither other locks nor the whole queue of a lock.
  * @module
  */
 import { stateClass } from "../../../core/kernel/index.ts";
+import { isLock } from "./replicated-state.ts";
 import type { KeyClaim } from "./wire.ts";
 
 type TokenClaim = KeyClaim & { readonly token: number };
@@ -16,7 +17,10 @@ export class ClaimTable<Claim extends TokenClaim> {
   private readonly all = new Map<number, Claim>();
   /** The ids of the waiting claims for each key, in order of arrival. No queue is empty. */
   private readonly queues = new Map<string, Set<number>>();
-  private readonly unqueued = new Set<number>();
+  /** The ids of the other claims of each lock, such as its holder. No set is empty. */
+  private readonly unqueued = new Map<string, Set<number>>();
+  /** The ids of the claims of jobs and ticks. */
+  private readonly others = new Set<number>();
 
   get size(): number {
     return this.all.size;
@@ -34,13 +38,24 @@ export class ClaimTable<Claim extends TokenClaim> {
     return this.all.values();
   }
 
+  /** Whether any claim holds or waits for this lock. */
+  hasLock(key: string): boolean {
+    return this.queues.has(key) || this.unqueued.has(key);
+  }
+
+  /** Returns the keys of the locks that have claims. */
+  locks(): Set<string> {
+    return new Set([...this.queues.keys(), ...this.unqueued.keys()]);
+  }
+
   /** Adds or replaces a claim. Call it again when the claim has received a token. */
   put(claim: Claim): void {
     const { id, key } = claim;
     this.unlist(id);
     this.all.set(id, claim);
-    if (isWaiter(claim)) this.queues.set(key, (this.queues.get(key) ?? new Set<number>()).add(id));
-    else this.unqueued.add(id);
+    if (!isLock(key)) return void this.others.add(id);
+    const byKey = isWaiter(claim) ? this.queues : this.unqueued;
+    byKey.set(key, (byKey.get(key) ?? new Set<number>()).add(id));
   }
 
   delete(id: number): boolean {
@@ -53,25 +68,46 @@ export class ClaimTable<Claim extends TokenClaim> {
    * the calls.
    * @param choose returns the id of the waiter to include for a key; the default is the first
    * waiter
+   * @param locks if given, the claims of all other locks are left out
    */
-  active(choose?: (key: string) => number | undefined): Claim[] {
-    const ids = [...this.unqueued];
-    for (const [key, queue] of this.queues) {
+  active(choose?: (key: string) => number | undefined, locks?: ReadonlySet<string>): Claim[] {
+    const ids = [...this.others];
+    forEachIn(this.unqueued, locks, (unqueued) => {
+      for (const id of unqueued) ids.push(id);
+    });
+    forEachIn(this.queues, locks, (queue, key) => {
       const id = choose === undefined ? queue.values().next().value : choose(key);
       if (id !== undefined && queue.has(id)) ids.push(id);
-    }
+    });
     return ids.sort((a, b) => a - b).map((id) => this.all.get(id) as Claim);
   }
 
   private unlist(id: number): void {
     const key = this.all.get(id)?.key;
-    if (key === undefined || this.unqueued.delete(id)) return;
-    const queue = this.queues.get(key) as Set<number>;
-    queue.delete(id);
-    if (queue.size === 0) this.queues.delete(key);
+    if (key === undefined || this.others.delete(id)) return;
+    const byKey = this.unqueued.get(key)?.has(id) === true ? this.unqueued : this.queues;
+    const ids = byKey.get(key) as Set<number>;
+    ids.delete(id);
+    if (ids.size === 0) byKey.delete(key);
   }
 }
 
-function isWaiter({ key, token, isTry, replaces }: TokenClaim): boolean {
-  return key.startsWith("lock:") && token === 0 && isTry !== true && replaces === 0;
+/** Visits the entries with the given keys, by iterating over the smaller of the two collections. */
+function forEachIn(
+  byKey: ReadonlyMap<string, ReadonlySet<number>>,
+  keys: ReadonlySet<string> | undefined,
+  visit: (ids: ReadonlySet<number>, key: string) => void,
+): void {
+  if (keys === undefined || byKey.size <= keys.size) {
+    for (const [key, ids] of byKey) if (keys?.has(key) !== false) visit(ids, key);
+    return;
+  }
+  for (const key of keys) {
+    const ids = byKey.get(key);
+    if (ids !== undefined) visit(ids, key);
+  }
+}
+
+function isWaiter({ token, isTry, replaces }: TokenClaim): boolean {
+  return token === 0 && isTry !== true && replaces === 0;
 }

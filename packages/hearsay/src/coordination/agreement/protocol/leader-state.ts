@@ -111,8 +111,21 @@ export interface HeartbeatState {
 export interface GrantIndex {
   /** The time when each tick may be forgotten, indexed by the tick's key. */
   readonly ticksEndAt: Deadlines<string>;
-  /** The keys of all grants other than taken ticks. */
+  /** The keys of the granted jobs, and of the granted ticks that are not taken yet. */
   readonly openGrants: Set<string>;
+  /** The keys of the granted locks. */
+  readonly heldLocks: Set<string>;
+}
+
+/** Owner: `grants/due-locks.ts`. */
+export interface DueLocks {
+  /** The keys of the locks whose grants may need a change. */
+  dueLocks: Set<string>;
+  /**
+   * The `run` ids of the view for which all other locks were last reviewed. The id of a member that
+   * could not get grants is negated.
+   */
+  reviewedView: readonly number[];
 }
 
 /**
@@ -130,8 +143,8 @@ export interface GrantConstraints {
 
 /** Owner: `grants/try-claims.ts`. */
 export interface TryState {
-  /** Whether a follower may have a claim with `isTry` that is not granted. */
-  hasTries: boolean;
+  /** The keys for which a follower may have a claim with `isTry` that is not granted. */
+  triedKeys: Set<string>;
 }
 
 /** Owner: `grants/key-weights.ts`. */
@@ -223,6 +236,7 @@ export interface LeaderParts
     CheckpointState,
     HeartbeatState,
     GrantIndex,
+    DueLocks,
     GrantConstraints,
     TryState,
     EvictionHistory,

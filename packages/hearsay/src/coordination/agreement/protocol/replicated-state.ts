@@ -71,6 +71,11 @@ export interface Grant {
   readonly grantedAtMs?: number | undefined;
 }
 
+/** Whether the key of a grant or a claim is that of a lock. */
+export function isLock(key: string): boolean {
+  return key.startsWith("lock:");
+}
+
 /** A key-value pair of another protocol. The value `undefined` removes the key. */
 export interface ReplicatedRecord {
   readonly key: string;

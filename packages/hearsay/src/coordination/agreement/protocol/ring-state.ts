@@ -231,6 +231,8 @@ export interface OwnRequests {
    */
   isRetired: boolean;
   readonly claims: ClaimTable<OwnClaim>;
+  /** The keys of the locks whose claims the next commit reviews, or `undefined` for all locks. */
+  changedLocks: Set<string> | undefined;
 }
 
 /** Lower bounds for fencing tokens. Owner: `grants/token-floor.ts`. */
@@ -546,6 +548,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     lastHeartbeat: { term: 0, round: 0 },
     promise: undefined,
     claims: new ClaimTable(),
+    changedLocks: undefined,
     campaignAt: isDormant ? NEVER : now,
     campaignedAt: now,
     attempts: 0,

@@ -13,6 +13,7 @@
  * ("thrifty")
  * @module
  */
+import { isLock } from "../replicated-state.ts";
 import type { ReplicatedState, ReplicatedChange } from "../replicated-state.ts";
 import { followerOf } from "./follower-quorums.ts";
 import { isLeased, isQuorumOf } from "../quorums.ts";
@@ -67,7 +68,7 @@ export function passesLock(
   before: ReplicatedState | undefined,
   { grants }: ReplicatedChange,
 ): boolean {
-  return grants.some(({ key }) => key.startsWith("lock:") && before?.grants.has(key) === true);
+  return grants.some(({ key }) => isLock(key) && before?.grants.has(key) === true);
 }
 
 /**

@@ -1,9 +1,10 @@
 /**
  * The leader's index of the replicated state's grants, so that a change need not visit the
- * remembered ticks.
+ * remembered ticks or the held locks.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
+import { isLock } from "../replicated-state.ts";
 import type { Grant, ReplicatedState, ReplicatedChange } from "../replicated-state.ts";
 import { MAX_TICKS } from "../limits.ts";
 import type { RingStep } from "../ring-state.ts";
@@ -23,8 +24,8 @@ export function indexState(step: RingStep, lead: LeaderState, { grants }: Replic
 }
 
 export function indexChange(step: RingStep, lead: LeaderState, change: ReplicatedChange): void {
-  const { openGrants } = lead as Owning<GrantIndex>;
-  for (const key of change.released) openGrants.delete(key);
+  const { openGrants, heldLocks } = lead as Owning<GrantIndex>;
+  for (const key of change.released) (isLock(key) ? heldLocks : openGrants).delete(key);
   for (const grant of change.grants) index(step, lead, grant, 0);
 }
 
@@ -38,11 +39,11 @@ export function takeExpiredTick(lead: LeaderState, now: Instant): string | undef
 
 function index({ now }: RingStep, lead: LeaderState, grant: Grant, ageMs: number): void {
   const { key, ttlMs, isTaken } = grant;
-  const { openGrants, ticksEndAt } = lead as Owning<GrantIndex>;
+  const { openGrants, heldLocks, ticksEndAt } = lead as Owning<GrantIndex>;
   if (isTaken) {
     openGrants.delete(key);
     ticksEndAt.set(key, later(now, TICK_MEMORY_FACTOR * ttlMs - ageMs));
-  } else openGrants.add(key);
+  } else (isLock(key) ? heldLocks : openGrants).add(key);
 }
 
 /** A lower bound of a tick's age, given that wall clocks differ by less than its `ttlMs`. */

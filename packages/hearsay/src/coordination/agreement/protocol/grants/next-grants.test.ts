@@ -5,7 +5,7 @@ import { LedRing } from "../test/led-ring.ts";
 import { indexState } from "./grant-index.ts";
 import { nextGrants } from "./next-grants.ts";
 import { takenTick } from "./tick-memory.ts";
-import { refuseTries } from "./try-claims.ts";
+import { noteTry, refuseTries } from "./try-claims.ts";
 
 function changesOf(step: LedRing, view = step.replicated.members) {
   return Object.fromEntries(nextGrants(step, step.lead, step.replicated, view).changes);
@@ -166,7 +166,7 @@ test.for(["answers a later round", "is silent for a heartbeat"])(
     const step = new LedRing();
     for (const name of "bc") step.claim(name, "lock:x", { isTry: true });
     step.grant("b", "lock:x");
-    step.lead.hasTries = true;
+    noteTry(step.lead, "lock:x");
     refuseTries(step, step.lead, step.replicated, new Map());
     if (how.startsWith("answers")) step.follower("b").round++;
     else step.at(500);

@@ -28,6 +28,7 @@ import { mayBeDegraded } from "./key-weights.ts";
 import { lowestToken } from "./token-clock.ts";
 import { sendRefusal } from "./try-claims.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
+import { markAllLocksDue, markLockDue, takeDueLocks } from "./due-locks.ts";
 import { takeExpiredTick } from "./grant-index.ts";
 import type { RingRegistration } from "../wire.ts";
 
@@ -48,6 +49,7 @@ export function inheritRegistration(lead: LeaderState, registration: RingRegistr
   (lead as Owning<GrantConstraints>).floor = Math.max(lead.floor, registration.floor);
   state.offeredTicks = lead.offeredTicks.concat(registration.ticks).slice(-MAX_GRANTS);
   state.strangersFloor = Math.max(lead.strangersFloor, registration.strangersFloor);
+  markAllLocksDue(lead);
 }
 
 export function nextGrants(
@@ -60,16 +62,20 @@ export function nextGrants(
     changes: new Map(),
     lastToken: Math.max(replicated.lastToken, lead.floor),
   };
-  if (replicated.grants.size + lead.offeredTicks.length === 0 && !hasClaims(lead)) return next;
+  const keyCount = replicated.grants.size + lead.offeredTicks.length + lead.dueLocks.size;
+  if (keyCount === 0 && !hasClaims(lead)) return next;
   const runs = new Set<number>();
   for (const { run } of view) runs.add(run);
   const followers = new Map<number, Follower>();
   for (const follower of lead.followers.values()) followers.set(follower.run, follower);
-  const queues = queuesOf(step, lead, mayClaim(lead, replicated, view));
+  const claimers = claimersOf(lead, mayClaim(lead, replicated, view));
+  const locks = takeDueLocks(lead, view, claimers);
+  const queues = queuesOf(step, claimers.values(), locks);
   const mayGrant =
     meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, replicated.members);
-  for (const key of lead.openGrants) {
-    const grant = replicated.grants.get(key) as Grant;
+  for (const key of [...lead.openGrants, ...locks]) {
+    const grant = replicated.grants.get(key);
+    if (grant === undefined) continue;
     const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
     if (kept !== grant) next.changes.set(key, kept);
   }
@@ -80,7 +86,10 @@ export function nextGrants(
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
     const resolved = resolveConflicts(step, grant, queue);
     if (resolved !== grant) next.changes.set(key, resolved);
-    if (resolved !== undefined || !mayGrant) continue;
+    if (resolved !== undefined) continue;
+    // Any of the following conditions can put off the grant.
+    markLockDue(lead, key);
+    if (!mayGrant) continue;
     const isTick = key.startsWith("tick:");
     if (step.now < lead.grantsAt && !isTick) {
       reviewBy(lead, lead.grantsAt);
@@ -97,8 +106,10 @@ export function nextGrants(
     if (before === undefined) size++;
     next.changes.set(key, grantTo(step, winnerOf(step, key, queue, before), token));
   }
-  for (const grant of next.changes.values())
+  for (const [key, grant] of next.changes) {
     next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
+    markLockDue(lead, key);
+  }
   // Expired ticks alone do not justify a publication, so that an idle ring publishes nothing.
   if (next.changes.size > 0 || lacksCapacity) forgetExpiredTicks(step, lead, next);
   return next;
@@ -162,22 +173,30 @@ function mayClaim(
   return isKnown ? view : view.filter((one) => !isExternal(one));
 }
 
-/**
- * Groups the claims of the responsive members by key. If a member has several waiters for a lock,
- * only the first waiter can win.
- */
-function queuesOf(
-  { ring, now }: RingStep,
-  lead: LeaderState,
-  view: readonly ViewMember[],
-): Map<string, Claimant[]> {
-  const queues = new Map<string, Claimant[]>();
+/** Returns the responsive members that want grants, by their `run` id. */
+function claimersOf(lead: LeaderState, view: readonly ViewMember[]): Map<number, Follower> {
+  const claimers = new Map<number, Follower>();
   for (const member of view) {
     const follower = followerOf(lead, member);
     if (follower === undefined || !isAnswering(follower)) continue;
     // A member that has asked for its removal can stay in the view, but may be removed at any time.
-    if (!follower.settings.isEligible) continue;
-    for (const claim of follower.claims.active()) {
+    if (follower.settings.isEligible) claimers.set(member.run, follower);
+  }
+  return claimers;
+}
+
+/**
+ * Groups the claims of jobs, of ticks and of the given locks by key. If a member has several
+ * waiters for a lock, only the first waiter can win.
+ */
+function queuesOf(
+  { ring, now }: RingStep,
+  claimers: Iterable<Follower>,
+  locks: ReadonlySet<string>,
+): Map<string, Claimant[]> {
+  const queues = new Map<string, Claimant[]>();
+  for (const follower of claimers) {
+    for (const claim of follower.claims.active(undefined, locks)) {
       // Skip a claim that is too old, because its tick may already have run and been forgotten.
       const isTooOld = now - claim.since >= claim.ttlMs || claim.since < ring.memory.since;
       if (claim.ttlMs > 0 && isTooOld) continue;

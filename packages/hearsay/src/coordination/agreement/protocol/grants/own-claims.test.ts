@@ -1,8 +1,10 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import type { RingHeartbeat } from "../wire.ts";
 import { takeChange, takeCommit } from "../group/follower.ts";
 import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { addClaim, refuseClaim, releaseClaim, reviewClaims, sendSettings } from "./own-claims.ts";
+import { renewOwnLease } from "./follower-leases.ts";
 import { limitMemory } from "./tick-memory.ts";
 
 type Change = (step: LedRing) => unknown;
@@ -200,3 +202,50 @@ test.for(["lock:x", "job:x"])(
     expect([review(step), step.ring.claims.has(1)]).toEqual([[], true]);
   },
 );
+
+/** A follower that holds this many locks, and waits for `lock:x` with the claim 1. */
+function holdingMany(count: number): LedRing {
+  const step = new LedRing().following("b");
+  for (let id = 2; id < 2 + count; id++) {
+    step.grant("a", `lock:${id}`, { claim: id });
+    addClaim(step, step.claim("a", `lock:${id}`, { id }));
+  }
+  claiming("lock:x", step).ring.isCommitted = false;
+  takeCommit(step);
+  step.events.length = 0;
+  return step;
+}
+
+const GRANT_OF_X = new LedRing().grant("a", "lock:x");
+
+test("a change and its commit read as many grants beside 200 held locks as beside 2", () => {
+  const reads = [2, 200].map((count) => {
+    const step = holdingMany(count);
+    const get = vi.spyOn(step.replicated.grants, "get");
+    takeChange(step, step.change({ grants: [GRANT_OF_X], released: ["lock:2"] }));
+    expect(step.events).toEqual([{ type: "claimEnded", id: 2, why: "moved" }]);
+    takeCommit(step);
+    expect(step.eventsOf("claimGranted")).toMatchObject([{ id: 1 }]);
+    return get.mock.calls.length;
+  });
+  expect(reads[1]).toBe(reads[0]);
+});
+
+test("a grant is taken at the next commit if the lease has arrived during another change", () => {
+  const step = holdingMany(0);
+  step.ring.leaseUntil = undefined;
+  takeChange(step, step.change({ grants: [GRANT_OF_X] }));
+  takeCommit(step);
+  const position = { historyId: 5, term: 1, version: 3, id: 3 };
+  takeChange(step, step.change({ position, baseId: 2 }));
+  renewOwnLease(step, { stamp: 0, version: 3, leaseMs: 5000 } as RingHeartbeat);
+  expect(step.eventsOf("claimGranted")).toEqual([]);
+  takeCommit(step);
+  expect(step.eventsOf("claimGranted")).toMatchObject([{ id: 1 }]);
+});
+
+test("a snapshot ends a held lock that it does not mention", () => {
+  const step = holdingMany(1);
+  takeChange(step, step.change({ baseId: 0, members: step.replicated.members }));
+  expect(step.eventsOf("claimEnded")).toMatchObject([{ id: 2, why: "moved" }]);
+});

@@ -8,7 +8,7 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, hasKeptBase } from "../consensus/checkpoints.ts";
-import type { MemberProcess } from "../replicated-state.ts";
+import type { MemberProcess, ReplicatedChange } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import type { ClaimEnd } from "../events.ts";
 import { sendTo } from "../ring-state.ts";
@@ -60,15 +60,41 @@ export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedCla
   return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry };
 }
 
-/** Call it when the replicated state, the lease or the wanted membership has changed. */
+/** Reviews all claims. Call it when the lease or the wanted membership has changed. */
 export function reviewClaims(step: RingStep): void {
+  const state: OwnRequests = step.ring;
+  // A grant that is usable from now on may not be committed yet.
+  state.changedLocks = undefined;
+  reviewAmong(step, undefined);
+}
+
+/** Reviews the claims that a change of the replicated state can affect. */
+export function reviewAfterChange(step: RingStep, change: ReplicatedChange): void {
+  const { claims, changedLocks } = step.ring;
+  if (change.baseId === 0 || changedLocks === undefined) return reviewClaims(step);
+  for (const { key } of change.grants) if (claims.hasLock(key)) changedLocks.add(key);
+  for (const key of change.released) if (claims.hasLock(key)) changedLocks.add(key);
+  reviewAmong(step, changedLocks);
+}
+
+/** Reviews the claims that the changes since the previous commit can affect. */
+export function reviewAfterCommit(step: RingStep): void {
+  const state: OwnRequests = step.ring;
+  const { claims, changedLocks, isRetired } = state;
+  // A retired node leaves its grants unused, so it must review them again later.
+  state.changedLocks = claims.size === 0 || isRetired ? undefined : new Set();
+  reviewAmong(step, changedLocks);
+}
+
+/** Reviews the claims of all jobs and ticks, and of these locks. */
+function reviewAmong(step: RingStep, locks: ReadonlySet<string> | undefined): void {
   const { claims, wanted, replicated } = step.ring;
   if (claims.size === 0) return;
   // As long as this node stays a member, only a grant can change the state of a claim that waits
   // for a lock.
   const affected =
     wanted.isEligible && !wanted.isClosing
-      ? claims.active((key) => replicated?.grants.get(key)?.claim)
+      ? claims.active((key) => replicated?.grants.get(key)?.claim, locks)
       : claims.values();
   for (const claim of affected) review(step, claim);
 }
@@ -134,7 +160,9 @@ function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {
 
 /** Whether a job or the holder of a lock may still run on this node. */
 export function hasWork({ claims }: RingState): boolean {
-  return [...claims.values()].some(({ phase, ttlMs }) => phase !== "waiting" && ttlMs === 0);
+  for (const { phase, ttlMs } of claims.values())
+    if (phase !== "waiting" && ttlMs === 0) return true;
+  return false;
 }
 
 function review(step: RingStep, claim: OwnClaim): void {

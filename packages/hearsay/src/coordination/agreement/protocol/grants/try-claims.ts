@@ -15,8 +15,8 @@ import { reviewBy } from "../consensus/leader-schedule.ts";
 import { sendRoundBy } from "./leases.ts";
 
 /** Notes that a claim with `isTry` is waiting for a grant or a refusal. */
-export function noteTry(lead: LeaderState): void {
-  (lead as Owning<TryState>).hasTries = true;
+export function noteTry(lead: LeaderState, key: string): void {
+  (lead as Owning<TryState>).triedKeys.add(key);
 }
 
 /** @param changes the grants that the next publication changes */
@@ -26,14 +26,15 @@ export function refuseTries(
   { grants }: ReplicatedState,
   changes: ReadonlyMap<string, Grant | undefined>,
 ): void {
-  if (!lead.hasTries) return;
-  (lead as Owning<TryState>).hasTries = false;
+  const { triedKeys } = lead;
+  if (triedKeys.size === 0) return;
+  (lead as Owning<TryState>).triedKeys = new Set();
   for (const follower of lead.followers.values()) {
-    for (const claim of follower.claims.active()) {
+    for (const claim of follower.claims.active(undefined, triedKeys)) {
       const grant = grants.get(claim.key);
       if (!claim.isTry || (grant?.run === follower.run && grant.claim === claim.id)) continue;
       if (grant === undefined || changes.has(claim.key) || !isHeld(step, lead, grant, claim)) {
-        noteTry(lead);
+        noteTry(lead, claim.key);
       } else sendRefusal(step, follower, claim);
     }
   }

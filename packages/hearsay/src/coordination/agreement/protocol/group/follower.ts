@@ -11,7 +11,13 @@ import {
   noteHeartbeat,
   renewOwnLease,
 } from "../grants/follower-leases.ts";
-import { endRetirement, refuseClaim, reportedClaimOf, reviewClaims } from "../grants/own-claims.ts";
+import {
+  endRetirement,
+  refuseClaim,
+  reportedClaimOf,
+  reviewAfterChange,
+  reviewAfterCommit,
+} from "../grants/own-claims.ts";
 import { adoptMemory, dropCommittedTicks } from "../grants/tick-memory.ts";
 import { forgetRosters } from "../recovery/dormant-peers.ts";
 import { reportLostPredecessor, stopAwaiting } from "../recovery/findings.ts";
@@ -174,7 +180,7 @@ export function takeChange(step: RingStep, change: ReplicatedChange): void {
   noteChange(step, change);
   const { members } = storeChange(ring, change);
   extendLeaseBound(step);
-  reviewClaims(step);
+  reviewAfterChange(step, change);
   if (members === before) return;
   askPossibleCopy(step, members);
   step.notify({ type: "ringChanged" });
@@ -212,7 +218,7 @@ export function takeCommit(step: RingStep): void {
   const hasOnlyRecords = ring.committed === members && (ring.changedRecords?.length ?? 0) > 0;
   markCommitted(ring, members);
   reportRecords(step);
-  reviewClaims(step);
+  reviewAfterCommit(step);
   if (!hasOnlyRecords) step.notify({ type: "ringChanged" });
 }
 

@@ -6,6 +6,7 @@
 import { assertNever, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../claim-table.ts";
+import { markLockDue } from "../grants/due-locks.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
 import {
   countRound,
@@ -74,6 +75,7 @@ export function onFollowerMessage(
       queueClaim(step, lead, follower, message.claim);
       break;
     case "release":
+      markLockDue(lead, follower.claims.get(message.id)?.key ?? "");
       follower.claims.delete(message.id);
       break;
     default:
@@ -204,7 +206,8 @@ function queueClaim(
 ): void {
   const since = later(now, -waitedMs);
   claims.put({ id, key, ttlMs, replaces, rebalances, token, isTry, since });
-  if (isTry === true) noteTry(lead);
+  markLockDue(lead, key);
+  if (isTry === true) noteTry(lead, key);
 }
 
 function onAccepted(
@@ -217,7 +220,8 @@ function onAccepted(
   const seeksSuccessor = !step.ring.reported.isEligible || step.cluster.isDegraded(step.self);
   const isAwaited = lead.reweighedIn.size > 0 || seeksSuccessor;
   const wasSilent = !isAnswering(follower);
-  if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) markDue(lead);
+  const hasTries = lead.triedKeys.size > 0;
+  if (wasSilent || hasTries || (isAwaited && version > follower.version)) markDue(lead);
   follower.version = Math.max(follower.version, version);
   follower.round = Math.max(follower.round, Math.min(round, lead.round));
   follower.missedHeartbeats = 0;

@@ -13,7 +13,8 @@ import type {
   Rng,
 } from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyReplicatedState } from "../replicated-state.ts";
+import { markLockDue } from "../grants/due-locks.ts";
+import { emptyReplicatedState, isLock } from "../replicated-state.ts";
 import type { Grant, ReplicatedState, ReplicatedChange, ViewMember } from "../replicated-state.ts";
 import type { QuorumRule } from "../quorums.ts";
 import type { RingEvent } from "../events.ts";
@@ -143,6 +144,7 @@ export class LedRing implements RingStep {
       ...more,
     };
     this.follower(name).claims.put(claim);
+    markLockDue(this.lead, key);
     return claim;
   }
 
@@ -159,7 +161,8 @@ export class LedRing implements RingStep {
       ...more,
     };
     this.replicated.grants.set(key, grant);
-    if (!grant.isTaken) this.lead.openGrants.add(key);
+    if (!grant.isTaken) (isLock(key) ? this.lead.heldLocks : this.lead.openGrants).add(key);
+    markLockDue(this.lead, key);
     return grant;
   }
 
@@ -333,13 +336,16 @@ function newLead(): LeaderParts {
     resignsAt: undefined,
     reviewAt: NEVER,
     witnesses: { witnesses: [], processes: [], wantsVoters: false },
-    hasTries: false,
+    triedKeys: new Set(),
     floor: 0,
     strangersFloor: 0,
     reweighedIn: new Map(),
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
     openGrants: new Set(),
+    heldLocks: new Set(),
+    dueLocks: new Set(),
+    reviewedView: [],
     offeredTicks: [],
     heirs: new Set(),
     lastTickVersion: 0,
