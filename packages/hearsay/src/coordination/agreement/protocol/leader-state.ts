@@ -117,6 +117,14 @@ export interface GrantIndex {
   readonly heldLocks: Set<string>;
 }
 
+/** Owner: `grants/deferred-releases.ts`. */
+export interface DeferredReleases {
+  /** The keys of the locks that their holders have released, but whose grants are unchanged. */
+  readonly releasedLocks: Set<string>;
+  /** The time when these releases are published, unless another change comes first. */
+  releasesAt: Instant;
+}
+
 /** Owner: `grants/due-locks.ts`. */
 export interface DueLocks {
   /** The keys of the locks whose grants may need a change. */
@@ -237,6 +245,7 @@ export interface LeaderParts
     HeartbeatState,
     GrantIndex,
     DueLocks,
+    DeferredReleases,
     GrantConstraints,
     TryState,
     EvictionHistory,

@@ -58,9 +58,9 @@ export function deadlineOf(ring: RingState): Instant {
     earlier(campaignAt, leaseUntil),
     earlier(promiseDeadline(ring), ring.rosters.dueAt),
   );
-  return lead === undefined
-    ? own
-    : earlier(own, earlier(lead.reviewAt, earlier(lead.heartbeatAt, lead.extraRoundAt)));
+  if (lead === undefined) return own;
+  const changeAt = earlier(lead.reviewAt, lead.releasesAt);
+  return earlier(own, earlier(changeAt, earlier(lead.heartbeatAt, lead.extraRoundAt)));
 }
 
 export function onRingCommand(step: RingStep, command: RingCommand): void {

@@ -7,8 +7,9 @@
  * The leader accepts a change before it sends the change. A follower that completes the quorum
  * therefore knows that the change is chosen, like a Paxos acceptor that is also a learner.
  *
- * The commit then needs no further follower. While a lock passes from holder to holder, the other
- * followers get the change with their next message, which nearly halves the number of packets.
+ * The commit then needs no further follower. While a lock passes from holder to holder, or a claim
+ * closely follows a release, the other followers get the change with their next message, which
+ * nearly halves the number of packets.
  * @see Moraru, Andersen and Kaminsky 2013, There Is More Consensus in Egalitarian Parliaments
  * ("thrifty")
  * @module

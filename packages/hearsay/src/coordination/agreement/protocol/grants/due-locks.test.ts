@@ -1,29 +1,8 @@
 import { expect, test, vi } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { advanceLeader, onFollowerMessage } from "../group/leader.ts";
-import type { FollowerMessage } from "../wire.ts";
+import { advanceLeader } from "../group/leader.ts";
 import { LedRing } from "../test/led-ring.ts";
-
-function receive(step: LedRing, from: string, body: object): void {
-  onFollowerMessage(step, step.lead, from, { ring: "r", term: 1, ...body } as FollowerMessage);
-  advanceLeader(step, step.lead);
-}
-
-function claim(step: LedRing, from: string, id: number, key: string, isTry?: true): void {
-  const asked = { id, key, ttlMs: 0, replaces: 0, rebalances: false, waitedMs: 0, token: 0, isTry };
-  receive(step, from, { type: "claim", claim: asked });
-}
-
-/** The members accept changes until the leader has no more. */
-function settle(step: LedRing, names = "abc"): void {
-  do {
-    const { version } = step.replicated.position;
-    for (const name of names)
-      receive(step, name, { type: "accepted", version, round: step.lead.round, stamp: step.now });
-  } while (!step.ring.isCommitted);
-}
-
-const holderOf = (step: LedRing, key: string) => step.replicated.grants.get(key)?.run;
+import { claim, holderOf, receive, settle } from "../test/scripted-followers.ts";
 
 test("a lock, a refused try and a heartbeat read as many grants beside 200 held locks as beside 2", () => {
   const reads = [2, 200].map((count) => {

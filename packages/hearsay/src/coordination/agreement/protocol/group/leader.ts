@@ -6,6 +6,7 @@
 import { assertNever, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../claim-table.ts";
+import { onRelease, reviewReleases } from "../grants/deferred-releases.ts";
 import { markLockDue } from "../grants/due-locks.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
 import {
@@ -75,9 +76,7 @@ export function onFollowerMessage(
       queueClaim(step, lead, follower, message.claim);
       break;
     case "release":
-      markLockDue(lead, follower.claims.get(message.id)?.key ?? "");
-      follower.claims.delete(message.id);
-      break;
+      return onRelease(step, lead, follower, message.id);
     default:
       assertNever(message);
   }
@@ -133,6 +132,7 @@ export function advanceLeader(step: RingStep, lead: LeaderState): void {
   const replicated = ring.replicated as ReplicatedState;
   if (sendHeartbeats(step, lead) === "resign")
     return becomeLeaderless(step, step.timing.heartbeatMs);
+  reviewReleases(step, lead);
   if (lead.isDue && hasLostQuorum(step, replicated)) return becomeLeaderless(step);
   if (step.now >= lead.reviewAt) pollMissing(step, lead, replicated);
   if (!ring.isCommitted) commit(step, lead, replicated);
@@ -324,7 +324,8 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
     dropFollower(step, lead, name);
   }
   renewWitnesses(step, lead);
-  if (transferLeadership(step, lead, replicated)) return;
+  // A successor would learn of a deferred release only from the former holder, which may be paused.
+  if (lead.releasedLocks.size === 0 && transferLeadership(step, lead, replicated)) return;
   // Publish nothing without a responsive quorum. If only a minority accepted a change, its
   // replicated state would be ahead of the state of every member that can be elected.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {

@@ -4,6 +4,7 @@
  */
 import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
+import { forgetReleases } from "../grants/deferred-releases.ts";
 import { indexChange, indexState } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
 import { inheritedTokenBound, lostTokenBound, renewTokens } from "../grants/token-clock.ts";
@@ -20,6 +21,7 @@ import { bystandersOf, earlyCommitTest, passesLock } from "../consensus/early-co
 import { takeChange } from "./follower.ts";
 import {
   emptyReplicatedState,
+  isLock,
   isPlaceholder,
   setRecord,
   snapshotOf,
@@ -295,7 +297,9 @@ export function publish(
   const { historyId, version, id: baseId } = statePositionOf(ring);
   const position = { historyId, term: ring.term, version: version + 1, id: drawId(step.rng) };
   const change = { position, baseId, prior, ...edit };
-  const isContended = passesLock(ring.replicated, change);
+  const takesLock = lead.releasedLocks.size > 0 && edit.grants.some(({ key }) => isLock(key));
+  const isBusy = takesLock || passesLock(ring.replicated, change);
+  forgetReleases(lead);
   takeChange(step, change);
   indexChange(step, lead, change);
   state.isPriorCommitSent = false;
@@ -311,7 +315,7 @@ export function publish(
       early.push(follower);
     } else others.push(follower.name);
   }
-  const bystanders = isContended ? bystandersOf(early, change) : undefined;
+  const bystanders = isBusy ? bystandersOf(early, change) : undefined;
   const names = early.map(({ name }) => name);
   sendToEach(step, names, { type: "publish", change, completesQuorum: true }, bystanders);
   sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
@@ -380,6 +384,8 @@ function newLead(step: RingStep, start: TermStart): LeaderState {
     heldLocks: new Set(),
     dueLocks: new Set(),
     reviewedView: [],
+    releasedLocks: new Set(),
+    releasesAt: NEVER,
     offeredTicks: [],
     heirs: new Set(),
     lastTickVersion: 0,

@@ -346,6 +346,8 @@ function newLead(): LeaderParts {
     heldLocks: new Set(),
     dueLocks: new Set(),
     reviewedView: [],
+    releasedLocks: new Set(),
+    releasesAt: NEVER,
     offeredTicks: [],
     heirs: new Set(),
     lastTickVersion: 0,

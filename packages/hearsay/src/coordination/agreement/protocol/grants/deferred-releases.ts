@@ -1,0 +1,56 @@
+/**
+ * The release of a lock that nobody waits for gets no commit of its own, because the next claim
+ * would have to wait for that commit. The release is published with the next change instead, or
+ * after `staggerMs`.
+ *
+ * A late release is always safe. It delays no claim of the lock either, because the change that
+ * answers the claim also has the release.
+ * @module
+ */
+import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
+import { markDue } from "../consensus/leader-schedule.ts";
+import type { DeferredReleases, Follower, LeaderState, Owning } from "../leader-state.ts";
+import { isLock } from "../replicated-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import { markLockDue } from "./due-locks.ts";
+
+/** Ends a follower's claim. */
+export function onRelease(step: RingStep, lead: LeaderState, follower: Follower, id: number): void {
+  const key = follower.claims.get(id)?.key ?? "";
+  follower.claims.delete(id);
+  markLockDue(lead, key);
+  if (!mayDefer(step, lead, follower, key, id)) return markDue(lead);
+  const state = lead as Owning<DeferredReleases>;
+  state.releasedLocks.add(key);
+  state.releasesAt = earlier(lead.releasesAt, later(step.now, step.timing.staggerMs));
+}
+
+function mayDefer(
+  { ring, self }: RingStep,
+  lead: LeaderState,
+  { name, run }: Follower,
+  key: string,
+  id: number,
+): boolean {
+  // If the leader exited after its own release, no other member would know of that release.
+  if (!isLock(key) || name === self || !ring.isCommitted) return false;
+  const grant = ring.replicated?.grants.get(key);
+  if (grant?.run !== run || grant.claim !== id) return false;
+  for (const { claims } of lead.followers.values()) if (claims.hasLock(key)) return false;
+  return true;
+}
+
+/** Makes a change due if no other change has published the deferred releases in time. */
+export function reviewReleases({ now }: RingStep, lead: LeaderState): void {
+  if (now < lead.releasesAt) return;
+  (lead as Owning<DeferredReleases>).releasesAt = NEVER;
+  markDue(lead);
+}
+
+/** Call it for each publication, because each publication has all deferred releases. */
+export function forgetReleases(lead: LeaderState): void {
+  if (lead.releasedLocks.size === 0) return;
+  const state = lead as Owning<DeferredReleases>;
+  state.releasedLocks.clear();
+  state.releasesAt = NEVER;
+}
