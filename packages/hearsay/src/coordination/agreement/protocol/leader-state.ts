@@ -123,6 +123,10 @@ export interface DeferredReleases {
   readonly releasedLocks: Set<string>;
   /** The time when these releases are published, unless another change comes first. */
   releasesAt: Instant;
+  /** A claim that arrives before this time closely follows a release. */
+  busyUntil: Instant;
+  /** Whether the latest claim has closely followed a release. */
+  isBusy: boolean;
 }
 
 /** Owner: `grants/due-locks.ts`. */

@@ -6,7 +6,7 @@ import { NEVER } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { claim, holderOf, receive, settle } from "../test/scripted-followers.ts";
 
-/** Returns a ring in which the holder has just released its key. */
+/** Returns a busy ring in which the holder has just released its key. */
 function released(holder = "b", key = "lock:x", waiter?: string): LedRing {
   const step = new LedRing();
   setElectionTimer(step.ring, NEVER);
@@ -14,9 +14,22 @@ function released(holder = "b", key = "lock:x", waiter?: string): LedRing {
   if (waiter !== undefined) claim(step, waiter, 1, key);
   settle(step);
   step.sent();
+  step.lead.isBusy = true;
   receive(step, holder, { type: "release", id: 1 });
   return step;
 }
+
+test("a release is deferred only if the latest claim has closely followed a release", () => {
+  const step = new LedRing();
+  const isDeferred = [0, 49, 98, 148, 149].map((ms, i) => {
+    claim(step.at(ms), "b", i + 1, `lock:${i}`);
+    settle(step);
+    receive(step, "b", { type: "release", id: i + 1 });
+    settle(step);
+    return holderOf(step, `lock:${i}`) !== undefined;
+  });
+  expect(isDeferred).toEqual([false, true, true, false, true]);
+});
 
 test("a release that nobody waits for is published after 50 ms", () => {
   const step = released();
@@ -78,6 +91,7 @@ test("a waiter that gives up does not release the lock of the holder", () => {
   claim(step, "b", 1, "lock:x");
   claim(step, "c", 1, "lock:x");
   settle(step);
+  step.lead.isBusy = true;
   dropFollower(step, step.lead, "b");
   receive(step, "c", { type: "release", id: 1 });
   advanceLeader(step.at(50), step.lead);

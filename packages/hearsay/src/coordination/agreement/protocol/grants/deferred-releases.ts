@@ -1,7 +1,8 @@
 /**
- * The release of a lock that nobody waits for gets no commit of its own, because the next claim
- * would have to wait for that commit. The release is published with the next change instead, or
- * after `staggerMs`.
+ * While claims closely follow releases, the release of a lock that nobody waits for gets no commit
+ * of its own, because the next claim would have to wait for that commit. The release is published
+ * with the next change instead, or after `staggerMs`. Other rings publish a release at once, so that
+ * its commit has ended when the next claim arrives.
  *
  * A late release is always safe. It delays no claim of the lock either, because the change that
  * answers the claim also has the release.
@@ -21,8 +22,15 @@ export function onRelease(step: RingStep, lead: LeaderState, follower: Follower,
   markLockDue(lead, key);
   if (!mayDefer(step, lead, follower, key, id)) return markDue(lead);
   const state = lead as Owning<DeferredReleases>;
+  state.busyUntil = later(step.now, step.timing.staggerMs);
+  if (!lead.isBusy) return markDue(lead);
   state.releasedLocks.add(key);
-  state.releasesAt = earlier(lead.releasesAt, later(step.now, step.timing.staggerMs));
+  state.releasesAt = earlier(lead.releasesAt, state.busyUntil);
+}
+
+/** Notes whether a claim closely follows a release that could be deferred. */
+export function noteClaim({ now }: RingStep, lead: LeaderState): void {
+  (lead as Owning<DeferredReleases>).isBusy = now < lead.busyUntil;
 }
 
 function mayDefer(

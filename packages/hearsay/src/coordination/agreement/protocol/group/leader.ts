@@ -6,7 +6,7 @@
 import { assertNever, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../claim-table.ts";
-import { onRelease, reviewReleases } from "../grants/deferred-releases.ts";
+import { noteClaim, onRelease, reviewReleases } from "../grants/deferred-releases.ts";
 import { markLockDue } from "../grants/due-locks.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
 import {
@@ -74,6 +74,7 @@ export function onFollowerMessage(
       break;
     case "claim":
       queueClaim(step, lead, follower, message.claim);
+      noteClaim(step, lead);
       break;
     case "release":
       return onRelease(step, lead, follower, message.id);

@@ -386,6 +386,8 @@ function newLead(step: RingStep, start: TermStart): LeaderState {
     reviewedView: [],
     releasedLocks: new Set(),
     releasesAt: NEVER,
+    busyUntil: -Infinity as Instant,
+    isBusy: false,
     offeredTicks: [],
     heirs: new Set(),
     lastTickVersion: 0,

@@ -348,6 +348,8 @@ function newLead(): LeaderParts {
     reviewedView: [],
     releasedLocks: new Set(),
     releasesAt: NEVER,
+    busyUntil: -Infinity as Instant,
+    isBusy: false,
     offeredTicks: [],
     heirs: new Set(),
     lastTickVersion: 0,
