@@ -16,7 +16,7 @@ import { discardStaleBuildInfo } from "./build-info.mjs";
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 export const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
 
-const MINIMUM_NODE = [20, 19];
+const MINIMUM_NODE = 26;
 
 /**
  * The workspaces whose dependencies the build needs. The other workspaces only add test tools and
@@ -54,7 +54,7 @@ export function install(purpose = "development") {
 function requireNode(version) {
   if (isSupported(version)) return;
   fail(
-    `hearsay needs Node ${MINIMUM_NODE.join(".")} or newer and this is Node ${version}. ` +
+    `hearsay needs Node ${MINIMUM_NODE} or newer and this is Node ${version}. ` +
       "Install a current release from https://nodejs.org and try again.",
   );
 }
@@ -64,9 +64,7 @@ function requireNode(version) {
  * @returns {boolean}
  */
 export function isSupported(version) {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  const [needMajor = 0, needMinor = 0] = MINIMUM_NODE;
-  return major > needMajor || (major === needMajor && minor >= needMinor);
+  return Number.parseInt(version, 10) >= MINIMUM_NODE;
 }
 
 /** @param {Purpose} purpose */

@@ -1,8 +1,7 @@
 /**
  * Prepares a clone for the rest of a script in `package.json`:
  *
- *     node scripts/ensure.mjs compiler && …       installs the tools that build and run sources
- *     node scripts/ensure.mjs bundles && …        also builds the packages, without checking types
+ *     node scripts/ensure.mjs bundles && …        builds the packages, without checking types
  *     node scripts/ensure.mjs dependencies && …   installs everything, including the test tools
  * @module
  */
@@ -10,7 +9,6 @@ import { bootstrap, install } from "./bootstrap.mjs";
 
 /** @type {ReadonlyMap<string, () => void>} */
 const NEEDS = new Map([
-  ["compiler", () => install("build")],
   ["bundles", () => bootstrap("build")],
   ["dependencies", () => install("development")],
 ]);

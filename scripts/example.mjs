@@ -22,9 +22,7 @@ if (name === undefined) {
   }
 } else if (chosen !== undefined) {
   bootstrap("build", ["library"]);
-  // Node.js 20 cannot run TypeScript by itself.
-  const hooks = new URL("register-sources.mjs", import.meta.url).href;
-  runChild(["--enable-source-maps", "--import", hooks, join(folder, chosen)], process.cwd());
+  runChild(["--enable-source-maps", join(folder, chosen)], process.cwd());
 } else {
   console.error(`There is no example "${name}". To list the examples, run: npm run example`);
   process.exitCode = 2;

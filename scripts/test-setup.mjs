@@ -3,7 +3,7 @@
  * all polls, stops simulations that outlive their file, and records the file's CPU time.
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, vi } from "vitest";
 import { PATIENCE_MS, SEED } from "./gate.mjs";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { isSupported, neededBy, satisfies } from "../../scripts/bootstrap.mjs";
 
-test("Node 20.19 and everything newer is supported", () => {
-  const versions = ["18.20.4", "20.9.0", "20.18.3", "20.19.0", "20.20.2", "22.1.0", "100.0.0"];
-  expect(versions.filter(isSupported)).toEqual(["20.19.0", "20.20.2", "22.1.0", "100.0.0"]);
+test("Node 26 and everything newer is supported", () => {
+  const versions = ["20.20.2", "25.9.0", "26.0.0", "27.1.0", "100.0.0"];
+  expect(versions.filter(isSupported)).toEqual(["26.0.0", "27.1.0", "100.0.0"]);
 });
 
 const wanted = {

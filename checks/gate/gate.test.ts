@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { SEED } from "../../scripts/gate.mjs";
 
@@ -47,8 +47,8 @@ test("a missing program skips its tests, and fails them in CI", () => {
   });
 });
 
-test("property tests have the seed of the run", () => {
-  expect(fc.check(fc.property(fc.nat(), () => true)).seed).toBe(SEED);
+test("property tests have the seed of the run", async () => {
+  await expect(fc.assert(fc.property(fc.nat(), () => false))).rejects.toThrow(`seed: ${SEED},`);
 });
 
 test("polls go on after vitest's one second", async () => {

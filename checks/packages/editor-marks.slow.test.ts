@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { API } from "typescript/unstable/sync";
+import { API } from "typescript/sync";
 import { expect, onTestFinished, test } from "vitest";
 import { root } from "../rules/sources.mjs";
 
@@ -21,7 +21,7 @@ function examine(source: string) {
   writeFileSync(config, JSON.stringify({ compilerOptions }));
   writeFileSync(file, source);
 
-  const { program } = api.updateSnapshot({ openProjects: [config] }).getProject(config)!;
+  const { program } = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config)!;
   return {
     errors: program.getSemanticDiagnostics(file).map(({ text }) => text),
     marked: program

@@ -9,9 +9,7 @@
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { isNightly } from "../../scripts/gate.mjs";
-import { compile } from "../../scripts/source-hooks.mjs";
 import { isGuide } from "./guides.mjs";
 import { describe, run } from "../gate/programs.mjs";
 import { Assertions, runsAs } from "../gate/report.mjs";
@@ -69,12 +67,7 @@ function programs(top) {
     .map((file) => {
       const out = join(folder, file.replace(/\.\w+$/u, ".out"));
       const expected = existsSync(out) ? readFileSync(out, "utf8") : undefined;
-      const [name, path] = [`examples/${file}`, join(folder, file)];
-      if (file.endsWith(".mjs")) return { name, args: [path], stdin: "", expected };
-      // Compile the example here, because loading the compiler in each child process would take
-      // longer than most examples.
-      const stdin = compile(pathToFileURL(path).href, readFileSync(path, "utf8"));
-      return { name, args: ["--input-type=module", "-"], stdin, expected };
+      return { name: `examples/${file}`, args: [join(folder, file)], stdin: "", expected };
     });
   const docs = existsSync(join(top, "docs"))
     ? readdirSync(join(top, "docs"), { recursive: true, encoding: "utf8" })

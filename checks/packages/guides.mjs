@@ -19,7 +19,6 @@
  */
 import { spawn } from "node:child_process";
 import {
-  existsSync,
   mkdtempSync,
   readFileSync,
   readdirSync,
@@ -30,10 +29,7 @@ import {
 import { tmpdir } from "node:os";
 import { basename, delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { freePort } from "../../scripts/free-port.mjs";
-import { lacks } from "../../scripts/gate.mjs";
-import { compile } from "../../scripts/source-hooks.mjs";
 import { Assertions, runsAs } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
@@ -140,9 +136,9 @@ export async function checkGuide(page, markdown, modules, assertions, patienceMs
       const claim = `${page}:${line}`;
       if (kind === "file") writeFileSync(join(folder, basename(name ?? "")), text);
       if (kind === "program") {
-        const code = isTyped ? compile(pathToFileURL(`block-${line}.ts`).href, text) : text;
-        writeFileSync(join(folder, `block-${line}.mjs`), code);
-        const program = () => open(process.execPath, [`block-${line}.mjs`]);
+        const file = `block-${line}.${isTyped ? "mts" : "mjs"}`;
+        writeFileSync(join(folder, file), text);
+        const program = () => open(process.execPath, [file]);
         await checkCommands(claim, program, expected, assertions, patienceMs);
       }
       if (kind === "commands") {
@@ -308,23 +304,14 @@ export function asJavaScript(readme) {
 }
 
 /**
- * Runs the README's program as JavaScript, and as TypeScript on the Node.js 22 that `.ci/run`
- * installs.
+ * Runs the README's program as JavaScript and as TypeScript.
  * @param {string} readme
  * @param {string} modules
  * @param {Assertions} assertions
  */
 async function checkReadme(readme, modules, assertions) {
   await checkGuide("README.md as JavaScript", asJavaScript(readme), modules, assertions);
-  const runtimes = process.env["HEARSAY_RUNTIMES"] ?? "";
-  const installed = existsSync(runtimes) ? readdirSync(runtimes) : [];
-  const folder = installed.find((name) => name.startsWith("nodejs-22"));
-  if (folder === undefined) {
-    lacks("HEARSAY_RUNTIMES lacks Node.js 22: see .ci/run");
-    return;
-  }
-  const typed = readme.replaceAll(/^node /gmu, `"${join(runtimes, folder, "bin", "node")}" `);
-  await checkGuide("README.md as TypeScript", typed, modules, assertions);
+  await checkGuide("README.md as TypeScript", readme, modules, assertions);
 }
 
 if (runsAs(import.meta.url)) {

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
 import { errorSchema } from "../answers/errors.ts";
 import { sized } from "../../../../scripts/gate.mjs";
@@ -192,21 +192,17 @@ it("hostile lines give an answer each, whatever they are", async () => {
   });
   const line = fc.oneof(mutated, noise, text);
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(line, { minLength: 1, maxLength: 40 }),
-      fc.boolean(),
-      async (all, tcp) => {
-        const { status, answers, stderr } = await run(
-          ["--key", KEY, ...(tcp ? ["--stream"] : [])],
-          [`${all.join("\n")}\n`],
-        );
-        expect(stderr).toBe("");
-        expect(answers).toHaveLength(all.length);
-        const errors = answers.filter((answer) => "error" in answer);
-        for (const error of errors) errorSchema.parse(error);
-        expect(status).toBe(errors.length > 0 ? 1 : 0);
-      },
-    ),
+    fc.property(fc.array(line, { minLength: 1, maxLength: 40 }), fc.boolean(), async (all, tcp) => {
+      const { status, answers, stderr } = await run(
+        ["--key", KEY, ...(tcp ? ["--stream"] : [])],
+        [`${all.join("\n")}\n`],
+      );
+      expect(stderr).toBe("");
+      expect(answers).toHaveLength(all.length);
+      const errors = answers.filter((answer) => "error" in answer);
+      for (const error of errors) errorSchema.parse(error);
+      expect(status).toBe(errors.length > 0 ? 1 : 0);
+    }),
     { numRuns: sized(15, 200) },
   );
 });

@@ -28,7 +28,7 @@ export class SyntheticMember {
       if (ack !== undefined) udp.send(ack, port, address);
     });
     tcp.on("connection", (socket) => {
-      socket.on("error", () => {}).once("data", (bytes) => socket.end(ackOf(bytes) ?? ""));
+      socket.on("error", () => {}).once("data", (bytes: Buffer) => socket.end(ackOf(bytes) ?? ""));
     });
   }
 

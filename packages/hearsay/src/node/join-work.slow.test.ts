@@ -1,14 +1,11 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-const SOURCES = join(import.meta.dirname, "../../../../scripts/register-sources.mjs");
-
 test("a member's join or leave costs a node about the same among 200 and 5,000 members", async () => {
   const program = join(import.meta.dirname, "test", "join-work.ts");
-  const line = ["--import", pathToFileURL(SOURCES).href, program, "200", "5000"];
+  const line = [program, "200", "5000"];
   const { stdout } = await promisify(execFile)(process.execPath, line);
   const rows = stdout.trim().split("\n");
   const [joinSmall, leaveSmall, joinLarge, leaveLarge] = rows.map((row) => JSON.parse(row).blocks);

@@ -33,14 +33,12 @@ export function pickOne<T>(all: readonly T[], rng: Rng): T {
 /** Checks the option `nodes`. @throws HearsayError `ERR_OPTION` */
 export function checkNodeRange(nodes: readonly [number, number], min: number, max: number): void {
   const [minimum, maximum] = nodes;
-  if (
-    !(
-      Number.isInteger(minimum) &&
-      Number.isInteger(maximum) &&
-      min <= minimum &&
-      minimum <= maximum
-    )
-  ) {
+  if (!(
+    Number.isInteger(minimum) &&
+    Number.isInteger(maximum) &&
+    min <= minimum &&
+    minimum <= maximum
+  )) {
     throw optionError("nodes", `two whole numbers of ${min} or more, the smaller first`, nodes);
   }
   if (maximum > max) throw optionError("nodes", `at most ${max}`, maximum);

@@ -156,14 +156,6 @@ void (<T extends Tenant>(tenant: T, crowd: Crowd<T>): [T, T, Crowd<T>] => {
   return [crowd.tenant(FIRST, 0), made.tenant(FIRST, 0), made];
 });
 
-void ((rumors: RumorMongering, firstOf: <T extends Tenant>(crowd: Crowd<T>) => T) => {
-  const crowd = new Crowd({ seed: 1, size: 1, tenants: () => [rumors] });
-  const first = firstOf(crowd);
-  expectTypeOf(first).toEqualTypeOf<RumorMongering>();
-  const same = <T extends Tenant, List extends readonly T[]>(given: Crowd<T, List>) => given;
-  expectTypeOf(same(crowd).tenant(FIRST, 0)).toEqualTypeOf<RumorMongering>();
-});
-
 void ((driver: Driver<HyParView | Plumtree | Echo>, name: string, command: Command) => {
   driver.command("hyparview", { type: "join", contacts: [] });
   driver.post("plumtree", { type: "publish", topic: "t", payload });

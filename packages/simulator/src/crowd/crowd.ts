@@ -166,8 +166,6 @@ export class Crowd<
 
   /**
    * Without `onEvent`, `tenants` may refer to the new crowd.
-   * @param none is always empty. It makes the compiler infer `List` as `never`, because the default
-   *   of `List` would hide the type of the protocols from a generic function over a `Crowd<T>`.
    * @throws HearsayError `ERR_OPTION`
    */
   constructor(
@@ -175,7 +173,6 @@ export class Crowd<
       readonly tenants: Make;
       readonly onEvent?: never;
     },
-    ...none: List[] & { readonly length: 0 }
   );
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: CrowdOptions<T, List>);

@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { jsonParts, Listing, textOf } from "./json-pieces.ts";
 import { jsonValue } from "./json-value.ts";
 
 const whole = (value: unknown): string => [...jsonParts(value)].join("");
 
-it("the parts of any value are its JSON", () => {
-  fc.assert(
+it("the parts of any value are its JSON", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const answer = { value, gone: undefined, list: [value, undefined], at: new Date(0) };
       expect(whole(answer)).toBe(JSON.stringify(answer));

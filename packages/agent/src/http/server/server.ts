@@ -126,7 +126,7 @@ export async function respond(
  * socket.
  */
 function wrapConnections(server: Server): void {
-  const listeners = server.listeners("connection");
+  const listeners = server.listeners("connection") as ((stream: Duplex) => void)[];
   const checkEvery = checkTimerOf(server);
   let served = 0;
   server.removeAllListeners("connection");

@@ -10,7 +10,7 @@
  * @module
  */
 import { LazySet } from "../../core/kernel/index.ts";
-import type { Rng } from "../../core/kernel/index.ts";
+import type { ReadableSet, Rng } from "../../core/kernel/index.ts";
 import type { DirectoryRow, RowChanges } from "./wire.ts";
 
 /**
@@ -28,8 +28,8 @@ export class OwnRow {
   isComplete = false;
   readonly #epoch: number;
   private readonly keys = new LazySet<string>();
-  private waiting: Set<string> = new LazySet();
-  private inFlight: ReadonlySet<string> | undefined;
+  private waiting: LazySet<string> = new LazySet();
+  private inFlight: ReadableSet<string> | undefined;
   private firstVersion = 0;
   /** The version of the latest multicast, or 0 if the next multicast is a survey. */
   private base = 0;
@@ -113,7 +113,7 @@ export class OwnRow {
     const keys = isWhole ? [...this.keys] : changed.filter((key) => this.keys.has(key));
     const closed = isWhole ? [] : changed.filter((key) => !this.keys.has(key));
     this.inFlight = this.waiting;
-    this.waiting = new Set();
+    this.waiting = new LazySet();
     this.base = version;
     return { member, version, run: firstVersion, keys, base, closed };
   }

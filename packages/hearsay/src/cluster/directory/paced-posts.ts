@@ -18,7 +18,7 @@ export class PacedPosts {
   deadline: Instant = NEVER;
   private readonly waiting = new LazyMap<PeerId, DirectoryMessage[]>();
   /** The peers whose session buffer is full. A later check repairs what they have missed. */
-  readonly full: Set<PeerId> = new LazySet();
+  readonly full: LazySet<PeerId> = new LazySet();
   private freeAt = -Infinity;
 
   /**

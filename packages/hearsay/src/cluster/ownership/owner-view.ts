@@ -3,6 +3,7 @@
  * cannot name an owner.
  * @module
  */
+import type { ReadableSet } from "../../core/kernel/index.ts";
 import { Rendezvous } from "./rendezvous.ts";
 import type { WeightedMember } from "./rendezvous.ts";
 
@@ -106,7 +107,7 @@ export const DEGRADED_SHARE: number = 4096 * DRAINING_SHARE;
 export function makeView(
   members: readonly OwningMember[],
   rules: OwnerRules,
-  draining: ReadonlySet<string>,
+  draining: ReadableSet<string>,
   degraded: ReadonlySet<string>,
 ): OwnerView {
   const able = members.filter((member) => isLiveMember(member) && hasTags(member, rules));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Rendezvous } from "./rendezvous.ts";
 import type { WeightedMember } from "./rendezvous.ts";
@@ -27,8 +27,8 @@ test("owners are part of the protocol: every version and every engine names thes
   `);
 });
 
-test("the order of the members does not matter, and the first of the owners is the owner", () => {
-  fc.assert(
+test("the order of the members does not matter, and the first of the owners is the owner", async () => {
+  await fc.assert(
     fc.property(candidates, fc.string(), fc.integer({ min: 1, max: 14 }), (members, key, count) => {
       const owners = new Rendezvous(members).owners(key, count);
       expect(new Rendezvous([...members].reverse()).owners(key, count)).toEqual(owners);
@@ -38,8 +38,8 @@ test("the order of the members does not matter, and the first of the owners is t
   );
 });
 
-test("when a member goes, its keys go to those next in line, and no other key moves", () => {
-  fc.assert(
+test("when a member goes, its keys go to those next in line, and no other key moves", async () => {
+  await fc.assert(
     fc.property(candidates, fc.string(), fc.nat(), (members, key, choice) => {
       const gone = members[choice % members.length] as WeightedMember;
       const before = new Rendezvous(members).owners(key, members.length);

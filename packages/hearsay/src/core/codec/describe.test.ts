@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { nodeAead } from "../../runtime/platform/aead.ts";
@@ -235,7 +235,7 @@ describe("what is refused", () => {
   });
 });
 
-it("hostile bytes are described or refused, and nothing else happens", () => {
+it("hostile bytes are described or refused, and nothing else happens", async () => {
   const seeds = [...OPAQUE, ...SERF].map(({ hex }) => fromHex(hex));
   const options = optionsOf(SEALED);
   const broken = fc
@@ -249,7 +249,7 @@ it("hostile bytes are described or refused, and nothing else happens", () => {
       for (const [at, value] of changes) bytes[at % bytes.length] = value;
       return bytes;
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), broken), (bytes) => {
       for (const describeIt of [describePacket, describeStream]) {
         reasonOf(() => JSON.stringify(describeIt(bytes, options)));

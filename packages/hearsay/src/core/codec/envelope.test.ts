@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { crc32 } from "./crc32.ts";
 import { PlainEnvelope } from "./envelope.ts";
@@ -10,8 +10,8 @@ const open = (hex: string) => toHex(envelope.open(fromHex(hex)));
 const refused = (hex: string) => refusal(() => envelope.open(fromHex(hex)));
 
 describe("packets", () => {
-  test("what is sealed can be opened, and neither copies", () => {
-    fc.assert(
+  test("what is sealed can be opened, and neither copies", async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1 }),
         fc.boolean(),

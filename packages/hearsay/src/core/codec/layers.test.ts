@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { compress } from "./compress.ts";
@@ -126,7 +126,7 @@ describe("what a packet may cost", () => {
   });
 });
 
-test("arbitrary bytes end in messages and drops, never in an error", () => {
+test("arbitrary bytes end in messages and drops, never in an error", async () => {
   const layer = fc.constantFrom(
     "07",
     "09",
@@ -137,7 +137,7 @@ test("arbitrary bytes end in messages and drops, never in an error", () => {
     "f4",
   );
   const packet = fc.tuple(fc.array(layer, { maxLength: 5 }), fc.uint8Array({ maxLength: 300 }));
-  fc.assert(
+  await fc.assert(
     fc.property(packet, ([layers, bytes]) => {
       const lines = read(Uint8Array.from([...fromHex(layers.join("")), ...bytes]));
       expect(lines.length).toBeLessThanOrEqual(DEFAULT_LAYER_LIMITS.messages + 1);

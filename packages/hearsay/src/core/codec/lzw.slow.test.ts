@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { compress } from "./compress.ts";
@@ -30,8 +30,8 @@ describe("Go's own output", () => {
   );
 });
 
-test("what is compressed can be decompressed, all at once or byte by byte", () => {
-  fc.assert(
+test("what is compressed can be decompressed, all at once or byte by byte", async () => {
+  await fc.assert(
     fc.property(
       compressible,
       fc.integer({ min: 1, max: 50 }),
@@ -162,8 +162,8 @@ describe("the decoder", () => {
     expect(refusal(() => decode(bytes))).toBe("badCompression");
   });
 
-  test("takes arbitrary bytes for what they are, or refuses them with a reason", () => {
-    fc.assert(
+  test("takes arbitrary bytes for what they are, or refuses them with a reason", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         refusal(() => decode(bytes, 10_000));
       }),

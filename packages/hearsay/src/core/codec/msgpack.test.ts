@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { DecodeReason } from "../kernel/index.ts";
 import {
@@ -62,8 +62,8 @@ describe("integers", () => {
     expect(refusal(() => readInt(from("cd0100"), 0, 255, "tooMany"))).toBe("tooMany");
   });
 
-  test("they are written in the smallest form, and read back", () => {
-    fc.assert(
+  test("they are written in the smallest form, and read back", async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(fc.maxSafeInteger(), fc.integer(), fc.integer({ min: -300, max: 300 })),
         (value) => {

@@ -1,5 +1,5 @@
 /** Two stream envelopes with the handshake, without a network. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { nodeAead, CountingNonces } from "../../runtime/platform/aead.ts";
 import { nodeNoise } from "../../runtime/platform/noise.ts";
@@ -38,7 +38,7 @@ function connect(a = node(), b = node()) {
   return { dialer, acceptor, offer };
 }
 
-test("any writes arrive in any chunks", () => {
+test("any writes arrive in any chunks", async () => {
   const sizes = fc.array(fc.oneof(fc.nat(40), fc.integer({ min: 65_500, max: 65_540 })), {
     maxLength: 4,
   });
@@ -57,7 +57,7 @@ test("any writes arrive in any chunks", () => {
     expect(Buffer.concat(read).equals(Buffer.concat(writes))).toBe(true);
     acceptor.ended();
   });
-  fc.assert(holds);
+  await fc.assert(holds);
 });
 
 test("connections that share one read buffer keep their partial messages apart", () => {

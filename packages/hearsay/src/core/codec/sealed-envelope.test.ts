@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { CountingNonces } from "../../runtime/platform/aead.ts";
@@ -58,8 +58,8 @@ describe("Go's payloads open, and are sealed to the same bytes", () => {
 const PACKET = fromHex("0282a75061796c6f6164c0a55365714e6f7f");
 
 describe("a sealed packet", () => {
-  test("opens to itself at every size, label, version and key size, and is as long as was said", () => {
-    fc.assert(
+  test("opens to itself at every size, label, version and key size, and is as long as was said", async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 1500 }),
         fc.constantFrom<PayloadVersion>(0, 1),
@@ -160,14 +160,14 @@ describe("a sealed packet", () => {
     }
   });
 
-  test("hostile bytes are refused, whatever they are", () => {
+  test("hostile bytes are refused, whatever they are", async () => {
     const envelopes = [
       packetEnvelope(sealing([testKey(1), testKey(2)]), labelRule("dc1")),
       packetEnvelope(sealing(), labelRule("")),
       packetEnvelope(sealing(undefined, { verifyIncoming: false }), labelRule("")),
       packetEnvelope(sealing(), labelRule("dc1", true)),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
         fc.constantFrom("", "f403646331", "00", "01", "f4"),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { DecodeError } from "../kernel/index.ts";
@@ -356,14 +356,14 @@ describe("hostile bytes", () => {
     }
   });
 
-  test("are refused or wait, whatever they are and however they come", () => {
+  test("are refused or wait, whatever they are and however they come", async () => {
     const makers = [
       () => envelope(),
       () => envelope({}, ""),
       () => envelope({ verifyIncoming: false }, ""),
       () => plainEnvelope("dc1"),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(makers.length - 1),
         fc.constantFrom<"dialer" | "acceptor">("dialer", "acceptor"),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { compress } from "./compress.ts";
@@ -15,9 +15,9 @@ const name = text(100);
 const readName = (reader: Reader): string => name.read(reader);
 
 describe("a stream reader", () => {
-  test("finds the items however the stream is cut", () => {
+  test("finds the items however the stream is cut", async () => {
     const items = fc.array(fc.string({ maxLength: 31 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(items, chunkSizes, fc.boolean(), (expected, sizes, sameQuestion) => {
         const wire = expected.flatMap((item) => [0xa0 | item.length, ...encodeUtf8(item)]);
         const reader = new StreamReader(200);
@@ -142,12 +142,12 @@ describe("a stream inflater", () => {
     expect(toHex(inflate(fromHex(vector.hex), [1e9]))).toBe(vector.plainHex);
   });
 
-  test("gives back what was compressed", () => {
+  test("gives back what was compressed", async () => {
     const plain = fc.array(fc.uint8Array({ minLength: 1, maxLength: 9 }), {
       minLength: 1,
       maxLength: 60,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(plain, fc.nat(30), chunkSizes, (parts, times, sizes) => {
         const bytes = Uint8Array.from(
           Array.from({ length: times + 1 }, () => parts.map((part) => [...part])).flat(2),
@@ -234,7 +234,7 @@ describe("a stream inflater", () => {
     expect(out).toBeLessThanOrEqual(MIB);
   });
 
-  test("takes arbitrary bytes for what they are, or refuses them with a reason", () => {
+  test("takes arbitrary bytes for what they are, or refuses them with a reason", async () => {
     const start = fc.constantFrom(
       "",
       "09",
@@ -242,7 +242,7 @@ describe("a stream inflater", () => {
       "0982a4416c676f00a3427566d9ff",
       "0982a4416c676f00a3427566da0100",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(start, fc.uint8Array({ maxLength: 400 }), chunkSizes, (head, bytes, sizes) => {
         refusal(() => inflate(Uint8Array.from([...fromHex(head), ...bytes]), sizes));
       }),

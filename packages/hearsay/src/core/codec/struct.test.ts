@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import type { DecodeReason } from "../kernel/index.ts";
@@ -102,8 +102,8 @@ const read = <T>(one: Field<T>, hex: string): T => one.read(new Reader(fromHex(h
 test.each([
   ["struct", STRUCT],
   ["record", RECORD],
-])("a %s survives the wire and takes as many bytes as it says", (_, layout) => {
-  fc.assert(
+])("a %s survives the wire and takes as many bytes as it says", async (_, layout) => {
+  await fc.assert(
     fc.property(everything, (value) => {
       const bytes = write(layout, value);
       const reader = new Reader(bytes);
@@ -116,8 +116,8 @@ test.each([
 test.each([
   ["struct", STRUCT],
   ["record", RECORD],
-])("a %s of arbitrary bytes is refused with a reason, or is one", (_, layout) => {
-  fc.assert(
+])("a %s of arbitrary bytes is refused with a reason, or is one", async (_, layout) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       refusal(() => layout.read(new Reader(bytes)));
     }),
@@ -128,18 +128,26 @@ test.each([
 test.each([
   ["struct", STRUCT],
   ["record", RECORD],
-])("a %s with a few bytes changed or cut off is refused with a reason, or is one", (_, layout) => {
-  const change = fc.tuple(fc.nat(), fc.nat(0xff));
-  fc.assert(
-    fc.property(everything, fc.array(change, { maxLength: 4 }), fc.nat(), (value, changes, cut) => {
-      const bytes = write(layout, value);
-      for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
-      const end = cut % 3 === 0 ? cut % bytes.length : bytes.length;
-      refusal(() => layout.read(new Reader(bytes, 0, end)));
-    }),
-    { numRuns: sized(200, 2000) },
-  );
-});
+])(
+  "a %s with a few bytes changed or cut off is refused with a reason, or is one",
+  async (_, layout) => {
+    const change = fc.tuple(fc.nat(), fc.nat(0xff));
+    await fc.assert(
+      fc.property(
+        everything,
+        fc.array(change, { maxLength: 4 }),
+        fc.nat(),
+        (value, changes, cut) => {
+          const bytes = write(layout, value);
+          for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
+          const end = cut % 3 === 0 ? cut % bytes.length : bytes.length;
+          refusal(() => layout.read(new Reader(bytes, 0, end)));
+        },
+      ),
+      { numRuns: sized(200, 2000) },
+    );
+  },
+);
 
 test.each([31, 32, 65535, 65536])(
   "text and bytes of %d bytes change their header, never their value",

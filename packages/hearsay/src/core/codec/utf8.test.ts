@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { HearsayError } from "../kernel/index.ts";
@@ -12,8 +12,8 @@ const text = fc.string({
   ),
 });
 
-test("well-formed text survives, and its size is known beforehand", () => {
-  fc.assert(
+test("well-formed text survives, and its size is known beforehand", async () => {
+  await fc.assert(
     fc.property(text, (value) => {
       const bytes = encodeUtf8(value);
       expect(bytes).toEqual(new TextEncoder().encode(value));
@@ -30,13 +30,13 @@ test.each([3, 100])("writeAscii writes %i characters only if all are ASCII", (le
   expect(decodeUtf8(target)).toBe("n".repeat(length));
 });
 
-test("arbitrary bytes are read exactly as the platform's strict decoder reads them", () => {
+test("arbitrary bytes are read exactly as the platform's strict decoder reads them", async () => {
   const byte = fc.oneof(
     fc.nat(0x7f),
     fc.integer({ min: 0x80, max: 0xff }),
     fc.constantFrom(0xed, 0xf4, 0xe0),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte, { maxLength: 24 }), (values) => {
       const bytes = Uint8Array.from(values);
       let expected: string | undefined;
@@ -103,12 +103,12 @@ test.each(["", "\uFEFF", "ü", "𝛑"])(
   },
 );
 
-test("a long string is encoded exactly, wherever its other characters are", () => {
+test("a long string is encoded exactly, wherever its other characters are", async () => {
   const run = fc.tuple(
     fc.constantFrom("n", "é", "€", "𝛑", "\ufffd"),
     fc.constantFrom(1, 2, 255, 3000),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { maxLength: 4 }), (runs) => {
       const value = runs.map(([character, count]) => character.repeat(count)).join("");
       const bytes = encodeUtf8(value);

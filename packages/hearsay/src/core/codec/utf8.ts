@@ -16,11 +16,6 @@ const SHORT_BYTES = 64;
 /** The length up to which a loop measures a string faster than a second call of the encoder. */
 const MEASURED_UNITS = 256;
 
-/** Every supported runtime has this method of ES2024. */
-interface WellFormed {
-  isWellFormed(): boolean;
-}
-
 /**
  * Returns the size of `text` in UTF-8 bytes.
  * @throws HearsayError `ERR_OPTION` if `text` contains a lone surrogate
@@ -72,7 +67,7 @@ function encodeLong(text: string): Uint8Array {
   const { read, written } = encoder.encodeInto(text, head);
   if (read === text.length) return head;
   // The encoder replaces lone surrogates silently.
-  if (!(text as string & WellFormed).isWellFormed()) throw loneSurrogate(text);
+  if (!text.isWellFormed()) throw loneSurrogate(text);
   // A code unit takes at most three bytes.
   const tail = borrowScratch(3 * (text.length - read));
   const tailBytes = encoder.encodeInto(text.slice(read), tail).written;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compress } from "../codec/compress.ts";
 import { encodeUtf8 } from "../codec/index.ts";
@@ -180,7 +180,7 @@ describe("a link that is accepted", () => {
   });
 });
 
-test("whatever comes on streams and as datagrams, the node throws nothing and keeps its bounds", () => {
+test("whatever comes on streams and as datagrams, the node throws nothing and keeps its bounds", async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
     fc
@@ -195,7 +195,7 @@ test("whatever comes on streams and as datagrams, the node throws nothing and ke
     fc.record({ type: fc.constant("chunk"), id: fc.integer({ min: -6, max: -1 }), bytes }),
     fc.record({ type: fc.constant("datagram"), id: fc.constant(0), bytes }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const { give, machine } = nodeOf({ maxAcceptedStreams: 4, maxLinks: 3 });
       const seen = new Set<number>();

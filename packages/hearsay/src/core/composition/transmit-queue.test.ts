@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { NO_PEER } from "../kernel/index.ts";
 import type { PeerId } from "../kernel/index.ts";
@@ -109,7 +109,7 @@ describe("limits", () => {
   });
 });
 
-test("it takes what a dumb search through a list takes", () => {
+test("it takes what a dumb search through a list takes", async () => {
   const step = fc.oneof(
     fc.record({
       size: fc.integer({ min: 1, max: 40 }),
@@ -118,7 +118,7 @@ test("it takes what a dumb search through a list takes", () => {
     }),
     fc.record({ budget: fc.integer({ min: 0, max: 120 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       const { queue, take, offer } = queueOf();
       let model: {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   shortIp,
@@ -20,7 +20,7 @@ describe("addresses have one text each", () => {
     expect(formatAddress(mapped, 7946)).toBe("127.0.0.1:7946");
   });
 
-  test("any bytes read back as they were", () => {
+  test("any bytes read back as they were", async () => {
     const ip = fc.oneof(
       fc.uint8Array({ minLength: 4, maxLength: 4 }),
       fc.uint8Array({ minLength: 16, maxLength: 16 }),
@@ -29,7 +29,7 @@ describe("addresses have one text each", () => {
         .array(fc.constantFrom(0, 0, 0, 1, 255), { minLength: 16, maxLength: 16 })
         .map((b) => Uint8Array.from(b)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(ip, fc.integer({ min: 0, max: 65535 }), (bytes, port) => {
         const address = formatAddress(bytes, port);
         expect(address).toBeDefined();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Deadlines } from "./deadlines.ts";
 import { NEVER } from "./time.ts";
@@ -40,13 +40,13 @@ test("a key that is set again moves", () => {
   expect(deadlines.takeDue(at(99))).toBe("x");
 });
 
-test("it does what a sorted list does", () => {
+test("it does what a sorted list does", async () => {
   const step = fc.oneof(
     fc.record({ key: fc.integer({ min: 0, max: 20 }), at: fc.integer({ min: 0, max: 50 }) }),
     fc.record({ key: fc.integer({ min: 0, max: 20 }), at: fc.constant(undefined) }),
     fc.record({ key: fc.constant(undefined), at: fc.integer({ min: 0, max: 50 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const deadlines = new Deadlines<number>();
       let model: { key: number; at: number; order: number }[] = [];

@@ -17,6 +17,9 @@
 /** `SetIterator` and `MapIterator`, which TypeScript only names from version 5.6 on. */
 type IteratorOf<T> = ReturnType<Set<T>["values"]>;
 
+/** What a `Set` and a `LazySet` both offer to a reader. */
+export type ReadableSet<T> = Pick<ReadonlySet<T>, "size" | "has" | typeof Symbol.iterator>;
+
 // Shared empty collections that are never written. An instance reads from them until its first
 // write, so reads need no check for a missing collection.
 const NO_ENTRIES = /* @__PURE__ */ new Map<never, never>();
@@ -129,7 +132,7 @@ export class LazySet<T> {
     if (this.#set.size > 0) this.#set.clear();
   }
 
-  forEach(visit: (item: T, key: T, set: Set<T>) => void): void {
+  forEach(visit: (item: T, key: T, set: this) => void): void {
     for (const item of this.iterated()) visit(item, item, this);
   }
 

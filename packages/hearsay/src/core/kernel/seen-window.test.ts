@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Instant } from "./time.ts";
 import { ORIGIN_SILENT_MS, SeenOrigins, SeenWindow, SEEN_WINDOW } from "./seen-window.ts";
@@ -22,12 +22,12 @@ describe("the window of one origin", () => {
     expect(window.mark(6)).toBe(true);
   });
 
-  test("does what a set with the same horizon does", () => {
+  test("does what a set with the same horizon does", async () => {
     const number = fc.oneof(
       fc.integer({ min: 1, max: 3 * SEEN_WINDOW }),
       fc.integer({ min: 1, max: 20 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(number, { maxLength: 200 }), (numbers) => {
         const window = new SeenWindow(1);
         const model = new Set<number>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { PeerId } from "../kernel/index.ts";
 import { EVERY_ZONE, MAX_DIRECT, MulticastTree, ringPlaceOf, WHOLE_RING } from "./index.ts";
@@ -30,8 +30,8 @@ function world(zones: readonly number[], isDegraded = (_peer: number, _at: numbe
 
 const zones = fc.array(fc.nat(2), { minLength: 2, maxLength: 80, size: "max" });
 
-test("each member gets one copy, also beside a silent one, and each other zone is entered once", () => {
-  fc.assert(
+test("each member gets one copy, also beside a silent one, and each other zone is entered once", async () => {
+  await fc.assert(
     fc.property(zones, fc.nat(80), (zoneOf, silent) => {
       const { all, copies } = world(zoneOf);
       const sent = copies(silent);
@@ -46,8 +46,8 @@ test("each member gets one copy, also beside a silent one, and each other zone i
   );
 });
 
-test("degraded members relay nothing, and each member gets one copy even if the views differ", () => {
-  fc.assert(
+test("degraded members relay nothing, and each member gets one copy even if the views differ", async () => {
+  await fc.assert(
     fc.property(zones, fc.integer({ min: 1, max: 4 }), (zoneOf, step) => {
       const agreed = world(zoneOf, (peer) => peer % step === 0);
       expect(agreed.copies().filter(([from]) => from !== 0 && from % step === 0)).toEqual([]);
@@ -80,13 +80,13 @@ test("among 25 members, a message takes at most four hops", () => {
   expect(Math.max(...trees.map((_, origin) => depth(origin, EVERY_ZONE)))).toBeLessThanOrEqual(4);
 });
 
-test("a tree that follows its members equals a new tree, in any zones and with equal distances", () => {
+test("a tree that follows its members equals a new tree, in any zones and with equal distances", async () => {
   const member = fc.record({ zone: fc.constantFrom("", "", "a", "b"), place: fc.nat(200) });
   const scenes = fc.tuple(
     fc.array(member, { minLength: 40, maxLength: 40 }),
     fc.array(fc.nat(39), { size: "large" }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(scenes, ([all, changes]) => {
       const places = {
         zone: "",

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readPlain, writePlain } from "./plain-text.ts";
 
@@ -23,8 +23,8 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }));
 
-test("plain data read back are what was written, on one line", () => {
-  fc.assert(
+test("plain data read back are what was written, on one line", async () => {
+  await fc.assert(
     fc.property(value, (data) => {
       const text = writePlain(data);
       expect(text).not.toMatch(/[\n\r]/);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DotSet } from "./dots.ts";
 import type { Dot } from "./dots.ts";
@@ -13,8 +13,8 @@ function keysOf(some: Iterable<Dot>): Set<string> {
   return new Set(Array.from(some, ({ replica, number }) => `${replica} ${number}`));
 }
 
-test("a set of dots is what a set of texts is, whatever is done with it", () => {
-  fc.assert(
+test("a set of dots is what a set of texts is, whatever is done with it", async () => {
+  await fc.assert(
     fc.property(dots, dots, (some, others) => {
       const [a, b] = [DotSet.of(some), DotSet.of(others)];
       const [left, right] = [keysOf(some), keysOf(others)];

@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";
 
 const NOW = 1_800_000_000_000;
 
 describe("the hybrid logical clock", () => {
-  test("its stamps grow, whatever the wall clock does", () => {
-    fc.assert(
+  test("its stamps grow, whatever the wall clock does", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(10_000)), (walls) => {
         const clock = new HybridClock();
         const stamps = walls.map((wall) => clock.tick(NOW + wall));
@@ -16,12 +16,12 @@ describe("the hybrid logical clock", () => {
     );
   });
 
-  test("a stamp that has seen another is greater; none is further ahead than the fastest wall clock and a count", () => {
+  test("a stamp that has seen another is greater; none is further ahead than the fastest wall clock and a count", async () => {
     const events = fc.array(
       fc.record({ who: fc.nat(2), from: fc.nat(2), passed: fc.nat(20), hears: fc.boolean() }),
     );
     const skews = fc.tuple(fc.nat(500), fc.nat(500), fc.nat(500));
-    fc.assert(
+    await fc.assert(
       fc.property(events, skews, (transcript, skew) => {
         const clocks = skew.map(() => new HybridClock());
         let fastest = 0;

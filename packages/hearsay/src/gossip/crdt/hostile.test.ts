@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DecodeError } from "../../core/kernel/index.ts";
 import { bool, int, Reader, text, Writer } from "../../core/codec/index.ts";
@@ -37,12 +37,12 @@ function reasonOf(read: () => unknown): string {
 describe("deltas from those who lie", () => {
   test.each(subjects)(
     "$name: bytes flipped are another delta or a reason, and merging it is safe",
-    (subject) => {
+    async (subject) => {
       const player = subject.make("ann");
       for (let choice = 0; choice < 9; choice++) player.act(choice, NOW);
       const field = deltaField(subject.value, player.crdt.limits);
       const bytes = written(field, player.crdt.save());
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(fc.tuple(fc.nat(bytes.length - 1), fc.nat(255))), (flips) => {
           const damaged = bytes.slice();
           for (const [at, byte] of flips) damaged[at] = byte;

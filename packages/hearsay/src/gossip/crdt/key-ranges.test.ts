@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Sfc32 } from "../../core/kernel/index.ts";
 import { KeyRanges, LEAF_KEYS } from "./key-ranges.ts";
 
 const CHARACTERS = ["\0", "0", "1", "a", "}", "~", "\u007F", "é", "\uD83D", "\uFFFF"];
 
-test("the ranges find every key with a prefix, whatever the characters and the order of changes", () => {
+test("the ranges find every key with a prefix, whatever the characters and the order of changes", async () => {
   const alphabet = fc.subarray(CHARACTERS, { minLength: 2 });
   const head = fc.constantFrom("", "user:", "~~", "\uFFFF\uFFFF", "x".repeat(40));
   const property = fc.property(alphabet, head, fc.nat(), (letters, start, seed) => {
@@ -39,5 +39,5 @@ test("the ranges find every key with a prefix, whatever the characters and the o
       }
     }
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });

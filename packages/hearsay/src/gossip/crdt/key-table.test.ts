@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { restoreState, saveState } from "../../core/kernel/index.ts";
 import { LEAF_KEYS } from "./key-ranges.ts";
@@ -14,7 +14,7 @@ function savedBytes(saved: unknown): number {
   return Object.values(saved).reduce((sum: number, part) => sum + savedBytes(part), 0);
 }
 
-test("a table behaves like a Map, also for iterators that are open while it changes", () => {
+test("a table behaves like a Map, also for iterators that are open while it changes", async () => {
   const id = fc.nat(1200);
   const prefix = fc.tuple(id, fc.nat(73)).map(([one, length]) => keyOf(one).slice(0, length));
   const length = fc.constantFrom(undefined, 0, 3, 200, PACKED_VALUE_BYTES, PACKED_VALUE_BYTES + 1);
@@ -73,7 +73,7 @@ test("a table behaves like a Map, also for iterators that are open while it chan
       expect(one.size).toBe(model.size);
     }
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
 test("overwritten values are reclaimed, and a value that was read before does not change", () => {
@@ -178,7 +178,7 @@ test.each([
   }
 });
 
-test("keys() skips the tombstones of any mix of writes, deletions and removals", () => {
+test("keys() skips the tombstones of any mix of writes, deletions and removals", async () => {
   const step = fc.tuple(
     fc.constantFrom("set", "clear", "remove"),
     fc.constantFrom(..."abcdefghij"),
@@ -196,7 +196,7 @@ test("keys() skips the tombstones of any mix of writes, deletions and removals",
       expect(CountingTable.visits).toBe(pattern.replaceAll(/x+/gu, "x").length);
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.each(["", "job:", "job:1"])("keys(%j) visits few of 5,000 tombstones", (prefix) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { Reader, Writer } from "../../core/codec/index.ts";
@@ -97,8 +97,8 @@ function joined(subject: Subject, ...states: readonly Delta<unknown>[]): Player 
   return player;
 }
 
-function holds(subject: Subject, law: (played: Played) => void): void {
-  fc.assert(
+function holds(subject: Subject, law: (played: Played) => void): Promise<void> {
+  return fc.assert(
     fc.property(steps, (transcript) => law(play(subject, transcript))),
     { numRuns: sized(5, 50) },
   );
@@ -107,8 +107,8 @@ function holds(subject: Subject, law: (played: Played) => void): void {
 describe.each(subjects)("$name", (subject) => {
   const { make } = subject;
 
-  test("merging is commutative, associative and idempotent", () => {
-    holds(subject, ({ players }) => {
+  test("merging is commutative, associative and idempotent", async () => {
+    await holds(subject, ({ players }) => {
       const [a, b, c] = players.map(({ crdt }) => crdt.save()) as [
         Delta<unknown>,
         Delta<unknown>,
@@ -126,8 +126,8 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("a mutation is equivalent to merging its delta", () => {
-    holds(subject, ({ players: [player] }) => {
+  test("a mutation is equivalent to merging its delta", async () => {
+    await holds(subject, ({ players: [player] }) => {
       const { crdt } = player as Player;
       const twin = make("dot");
       twin.crdt.restore(crdt.save());
@@ -137,22 +137,26 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("reordered and duplicated deltas give the same result as full states", () => {
-    fc.assert(
-      fc.property(steps, fc.infiniteStream(fc.nat(1000)), (transcript, numbers) => {
-        const { players, deltas } = play(subject, transcript);
-        const whole = joined(subject, ...players.map(({ crdt }) => crdt.save()));
-        const order = [...deltas, ...deltas.slice(0, 5)]
-          .map((delta) => [numbers.next().value as number, delta] as const)
-          .sort(([a], [b]) => a - b);
-        const piecemeal = joined(subject, ...order.map(([, delta]) => delta));
-        expect(stateOf(piecemeal)).toEqual(stateOf(whole));
-      }),
+  test("reordered and duplicated deltas give the same result as full states", async () => {
+    await fc.assert(
+      fc.property(
+        steps,
+        fc.iterator(fc.nat(1000), { minLength: Infinity }),
+        (transcript, numbers) => {
+          const { players, deltas } = play(subject, transcript);
+          const whole = joined(subject, ...players.map(({ crdt }) => crdt.save()));
+          const order = [...deltas, ...deltas.slice(0, 5)]
+            .map((delta) => [numbers.next().value as number, delta] as const)
+            .sort(([a], [b]) => a - b);
+          const piecemeal = joined(subject, ...order.map(([, delta]) => delta));
+          expect(stateOf(piecemeal)).toEqual(stateOf(whole));
+        },
+      ),
     );
   });
 
-  test("whatever was lost, anti-entropy in small pieces brings all replicas to the same", () => {
-    holds(subject, ({ players }) => {
+  test("whatever was lost, anti-entropy in small pieces brings all replicas to the same", async () => {
+    await holds(subject, ({ players }) => {
       for (let round = 0; round < 60 && !agree(players); round++) {
         for (const player of players) for (const other of players) pull(player, other, 2);
       }
@@ -163,8 +167,8 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("a restored state behaves like the state that was saved", () => {
-    holds(subject, ({ players }) => {
+  test("a restored state behaves like the state that was saved", async () => {
+    await holds(subject, ({ players }) => {
       const [ann, bob] = players as [Player, Player];
       const again = make("ann");
       again.crdt.restore(ann.crdt.save());
@@ -175,9 +179,9 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("a delta is read from the wire as it was written, and its size is as told", () => {
+  test("a delta is read from the wire as it was written, and its size is as told", async () => {
     const field = deltaField(subject.value, make("ann").crdt.limits);
-    holds(subject, ({ players, deltas }) => {
+    await holds(subject, ({ players, deltas }) => {
       for (const delta of [...deltas, ...players.map(({ crdt }) => crdt.save())]) {
         const writer = new Writer(new Uint8Array(field.sizeOf(delta)));
         field.write(writer, delta);
@@ -187,8 +191,8 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("what is forgotten because all have seen it is missed by nobody", () => {
-    fc.assert(
+  test("what is forgotten because all have seen it is missed by nobody", async () => {
+    await fc.assert(
       fc.property(steps, steps, (transcript, sequel) => {
         const pruned = playPruned(subject, transcript, sequel, true);
         const kept = playPruned(subject, transcript, sequel, false);

@@ -2,7 +2,7 @@
  * Compares an observed-remove map with a model: a list of all writes, each with the writes that its
  * writer had seen.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { text } from "../../core/codec/index.ts";
@@ -112,8 +112,8 @@ function nameOf({ replica, number }: Row<unknown>): string {
   return `${replica} ${number}`;
 }
 
-test("has at last every value that nobody had seen who wrote later, and no other", () => {
-  fc.assert(
+test("has at last every value that nobody had seen who wrote later, and no other", async () => {
+  await fc.assert(
     fc.property(steps, (transcript) => {
       const played = new Story();
       for (const [at, step] of transcript.entries()) played.take(step, at);
@@ -128,8 +128,8 @@ test("has at last every value that nobody had seen who wrote later, and no other
   );
 });
 
-test("forgets nothing that matters, if it forgets what all have seen while operations continue", () => {
-  fc.assert(
+test("forgets nothing that matters, if it forgets what all have seen while operations continue", async () => {
+  await fc.assert(
     fc.property(steps, steps, (transcript, sequel) => {
       const played = new Story();
       for (const [at, step] of transcript.entries()) played.take(step, at);

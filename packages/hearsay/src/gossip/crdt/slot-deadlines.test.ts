@@ -1,8 +1,8 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SlotDeadlines } from "./slot-deadlines.ts";
 
-test("slots are due at the time that was set last, the earliest first", () => {
+test("slots are due at the time that was set last, the earliest first", async () => {
   const change = fc.tuple(
     fc.integer({ min: 1, max: 40 }),
     fc.option(fc.nat(50), { nil: undefined }),
@@ -24,5 +24,5 @@ test("slots are due at the time that was set last, the earliest first", () => {
     expect(deadlines.next).toBe(Math.min(...model.values()));
     expect(deadlines.next).toBeGreaterThan(now);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -1,5 +1,5 @@
 /** One node's reactions to valid and invalid messages from its peers. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { PeerTable } from "../../core/composition/index.ts";
@@ -285,8 +285,8 @@ const anyMessage: fc.Arbitrary<HeartbeatMessage> = fc.oneof(
   }),
 );
 
-test("whatever peers say, nothing throws, and nothing is kept of those who are no members", () => {
-  fc.assert(
+test("whatever peers say, nothing throws, and nothing is kept of those who are no members", async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom("heartbeat", "phi", "gems"),
       fc.array(fc.tuple(anyMessage, fc.nat(5000))),
@@ -306,8 +306,8 @@ test("whatever peers say, nothing throws, and nothing is kept of those who are n
   );
 });
 
-test("what is written is read, and any other bytes are malformed or a message", () => {
-  fc.assert(
+test("what is written is read, and any other bytes are malformed or a message", async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.uint8Array({ maxLength: 100 }), (message, noise) => {
       const type = HEARTBEAT_MESSAGES.find((one) => one.type === message.type)!;
       const bytes = new Uint8Array(type.sizeOf(message));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { channelMessage } from "../../core/codec/index.ts";
 import { encode } from "../../core/kernel/index.ts";
@@ -23,8 +23,8 @@ const gossips: fc.Arbitrary<Gossip> = fc.record({
   stamp: fc.option(fc.integer({ min: 1, max: GREATEST_STAMP }), { nil: undefined }),
 });
 
-test("what is written out by hand says what the table says", () => {
-  fc.assert(
+test("what is written out by hand says what the table says", async () => {
+  await fc.assert(
     fc.property(gossips, (gossip) => {
       const bytes = encode(BY_TABLE, gossip);
       expect(GOSSIP.sizeOf(gossip)).toBe(bytes.length);
@@ -35,9 +35,9 @@ test("what is written out by hand says what the table says", () => {
   );
 });
 
-test("so is the message of a burst", () => {
+test("so is the message of a burst", async () => {
   const table = channelMessage<Batch>(PLUMTREE_CHANNEL, 5, "batch", BATCH_FIELDS, undefined, 1);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(gossips, { minLength: 1, maxLength: 5 }), ([first, ...others]) => {
       const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = first as Gossip;
       const payloads = [first, ...others].map((gossip) => gossip?.payload);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   lastBefore,
@@ -11,10 +11,10 @@ import {
   withMarksOf,
 } from "./eviction-marks.ts";
 
-test("the marks bound the stamp of each evicted message, in any order of eviction", () => {
+test("the marks bound the stamp of each evicted message, in any order of eviction", async () => {
   const numbers = Array.from({ length: 60 }, (_, i) => i + 1);
   const pauses = fc.array(fc.constantFrom(0, 1, 500), { minLength: 60, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(numbers), pauses, (evicted, gaps) => {
       const stampOf = (number: number) =>
         gaps.slice(0, number).reduce((sum: number, gap) => sum + gap, 1);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   areRanges,
@@ -15,8 +15,8 @@ const ALL = Array.from({ length: 30 }, (_, i) => i + 1);
 const rangesOf = (numbers: number[]): Ranges =>
   numbers.reduce<Ranges>((all, n) => union(all, [n, n]), []);
 
-test("ranges do what sets of numbers do", () => {
-  fc.assert(
+test("ranges do what sets of numbers do", async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray(ALL), fc.shuffledSubarray(ALL), (some, others) => {
       const [a, b] = [rangesOf(some), rangesOf(others)];
       const expectSet = (ranges: Ranges, has: (n: number) => boolean) => {

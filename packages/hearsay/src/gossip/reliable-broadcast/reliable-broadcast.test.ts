@@ -1,5 +1,5 @@
 /** The limits that no small cluster reaches, and messages that no correct peer sends. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PeerTable } from "../../core/composition/index.ts";
 import {
@@ -133,7 +133,7 @@ test("a tally that was taken from a peer stays readable when it grows", () => {
   expect(() => receive({ ...summary, horizon: 0, isFinal: false })).not.toThrow();
 });
 
-test("no message of a peer makes the node throw, repeat a delivery or send what cannot be read", () => {
+test("no message of a peer makes the node throw, repeat a delivery or send what cannot be read", async () => {
   const number = fc.constantFrom(0, 1, 2, 3, 9, 0xffff_ffff);
   const stamp = fc.constantFrom(0, 1, 100, 101, 5000, GREATEST_STAMP / 2, GREATEST_STAMP);
   const any = fc.constantFrom(-1, 0, 1, 5, 5, 0xffff_ffff_ffff, Number.MAX_SAFE_INTEGER);
@@ -186,7 +186,7 @@ test("no message of a peer makes the node throw, repeat a delivery or send what 
     { arbitrary: message, weight: 6 },
     fc.constantFrom("publish", "timeout", "close"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: "max" }), (steps) => {
       const { handle, recode, receive } = node(1);
       const seen = new Set<string>();

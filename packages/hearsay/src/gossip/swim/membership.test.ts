@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import {
@@ -546,7 +546,7 @@ describe("whatever comes", () => {
     }),
   );
 
-  test("random messages, streams and times never throw, and we stay alive to ourselves", () => {
+  test("random messages, streams and times never throw, and we stay alive to ourselves", async () => {
     const step = fc.oneof(
       message.map((each) => ({ kind: "message", message: each }) as const),
       fc.record({
@@ -557,7 +557,7 @@ describe("whatever comes", () => {
       }),
       fc.record({ kind: fc.constant("wait" as const), ms: fc.nat(3000) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const hands = new Hands("ab", { preset: "tiny" });
         const { membership, rng, effects, address } = hands.node("a");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { HearsayError, NO_CHANNELS, parseChannels } from "../../core/kernel/index.ts";
@@ -16,9 +16,9 @@ test("tags are written as Serf does, keys in order", () => {
   expect(toHex(encodeTags(new Map()))).toBe("ff80");
 });
 
-test("tags survive the wire", () => {
+test("tags survive the wire", async () => {
   const text = fc.string({ unit: "grapheme", maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(text, text), { maxLength: 5 }), (entries) => {
       const tags = new Map(entries);
       expect(decodeTags(encodeTags(tags))).toEqual(tags);
@@ -99,8 +99,8 @@ describe("capabilities", () => {
   });
 });
 
-test("arbitrary metadata is refused with a reason, or is tags", () => {
-  fc.assert(
+test("arbitrary metadata is refused with a reason, or is tags", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       refusal(() => decodeTags(bytes));
       const tagged = Uint8Array.from([0xff, ...bytes]);

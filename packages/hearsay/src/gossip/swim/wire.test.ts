@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { Reader, Writer } from "../../core/codec/index.ts";
@@ -74,8 +74,8 @@ const STRUCTS: readonly (readonly [string, Field<object>, fc.Arbitrary<object>])
 describe.each(MESSAGES.map(([type, arbitrary]) => [type.type, type, arbitrary] as const))(
   "%s",
   (kind, type, arbitrary) => {
-    test("survives the wire and takes as many bytes as it says", () => {
-      fc.assert(
+    test("survives the wire and takes as many bytes as it says", async () => {
+      await fc.assert(
         fc.property(arbitrary, (fields) => {
           const message = { type: kind, ...fields } as Message;
           const wire = encode(type, message);
@@ -85,8 +85,8 @@ describe.each(MESSAGES.map(([type, arbitrary]) => [type.type, type, arbitrary] a
       );
     });
 
-    test("cut off anywhere it is refused", () => {
-      fc.assert(
+    test("cut off anywhere it is refused", async () => {
+      await fc.assert(
         fc.property(arbitrary, (fields) => {
           const wire = encode(type, { type: kind, ...fields } as Message);
           for (let end = 1; end < wire.length; end++) {
@@ -97,9 +97,9 @@ describe.each(MESSAGES.map(([type, arbitrary]) => [type.type, type, arbitrary] a
       );
     });
 
-    test("of damaged or arbitrary bytes it is refused with a reason, or is one", () => {
+    test("of damaged or arbitrary bytes it is refused with a reason, or is one", async () => {
       const change = fc.tuple(fc.nat(), fc.nat(0xff));
-      fc.assert(
+      await fc.assert(
         fc.property(
           arbitrary,
           fc.array(change, { maxLength: 5 }),
@@ -119,8 +119,8 @@ describe.each(MESSAGES.map(([type, arbitrary]) => [type.type, type, arbitrary] a
 
 test.each(STRUCTS)(
   "the %s of a stream survives the wire and takes as many bytes as it says",
-  (_, field, arbitrary) => {
-    fc.assert(
+  async (_, field, arbitrary) => {
+    await fc.assert(
       fc.property(arbitrary, (value) => {
         const writer = new Writer(new Uint8Array(field.sizeOf(value)));
         field.write(writer, value);

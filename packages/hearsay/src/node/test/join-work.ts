@@ -2,7 +2,7 @@
  * Prints the work that one node does when a member joins or leaves a cluster of synthetic members: the blocks of code that V8 has
  * executed, which is the same number on every machine. Every member has the node's topic and map.
  *
- *     node --import ./scripts/register-sources.mjs join-work.ts MEMBERS...
+ *     node join-work.ts MEMBERS...
  * @module
  */
 import { Session } from "node:inspector/promises";

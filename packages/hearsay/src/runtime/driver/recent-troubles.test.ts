@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Instant } from "../../core/kernel/index.ts";
 import { MAX_PAUSES, RecentTroubles, RECENT_MS } from "./recent-troubles.ts";
@@ -7,7 +7,7 @@ function worstRecent(pauses: readonly { ms: number; agoMs: number }[]): number {
   return Math.max(...pauses.filter(({ agoMs }) => agoMs <= RECENT_MS).map(({ ms }) => ms));
 }
 
-test("the worst pause of the last ten minutes outlasts any number of shorter ones", () => {
+test("the worst pause of the last ten minutes outlasts any number of shorter ones", async () => {
   const pause = fc.record({
     ms: fc.oneof(
       { weight: 50, arbitrary: fc.integer({ min: 100, max: 400 }) },
@@ -28,7 +28,7 @@ test("the worst pause of the last ten minutes outlasts any number of shorter one
     }
     expect(troubles.pauses(now as Instant)).toHaveLength(MAX_PAUSES);
   });
-  fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: 10 });
 });
 
 test("of pauses that keep getting shorter, the longest and the latest are kept", () => {

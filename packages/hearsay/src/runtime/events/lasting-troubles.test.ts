@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { HearsayError } from "../../core/kernel/index.ts";
 import { SteppedClock } from "../../node/test/stepped-clock.ts";
@@ -87,38 +87,35 @@ test("each episode appears in some report, at the latest in the shutdown", async
     fails: fc.boolean(),
     thenMs: fc.constantFrom(0, 400, 1000, 20_000, 60_000),
   });
-  const property = fc.asyncProperty(
-    fc.array(step, { maxLength: 30, size: "max" }),
-    async (steps) => {
-      const clock = new SteppedClock();
-      const current = new Map<string, object>();
-      const unreported = new Map<string, number>();
-      const reportedAt = new Map<unknown, number>();
-      let isEnded = false;
-      const troubles = new LastingTroubles(clock, ({ message, cause }) => {
-        const sinceMs = clock.now() - (reportedAt.get(cause) ?? -Infinity);
-        if (!isEnded) expect(sinceMs).toBeGreaterThanOrEqual(60_000);
-        reportedAt.set(cause, clock.now());
-        for (const [name] of message.matchAll(/\b[abc]\b/gu)) unreported.delete(`${name} ${cause}`);
-      });
-      for (const { name, cause, fails, thenMs } of steps) {
-        const key = `${name} ${cause}`;
-        if (fails) {
-          if (!current.has(key) && !unreported.has(key)) unreported.set(key, clock.now());
-          const episode = current.get(key) ?? {};
-          current.set(key, episode);
-          const persists = (): boolean => current.get(key) === episode;
-          const error = new HearsayError("ERR_SNAPSHOT", name, { cause });
-          troubles.add(error, { kind: "maps", name, cause, persists });
-        } else current.delete(key);
-        await clock.advance(thenMs);
-        for (const since of unreported.values()) expect(clock.now() - since).toBeLessThan(60_000);
-      }
-      isEnded = true;
-      troubles.end();
-      expect([...unreported.keys()]).toEqual([]);
-    },
-  );
+  const property = fc.property(fc.array(step, { maxLength: 30, size: "max" }), async (steps) => {
+    const clock = new SteppedClock();
+    const current = new Map<string, object>();
+    const unreported = new Map<string, number>();
+    const reportedAt = new Map<unknown, number>();
+    let isEnded = false;
+    const troubles = new LastingTroubles(clock, ({ message, cause }) => {
+      const sinceMs = clock.now() - (reportedAt.get(cause) ?? -Infinity);
+      if (!isEnded) expect(sinceMs).toBeGreaterThanOrEqual(60_000);
+      reportedAt.set(cause, clock.now());
+      for (const [name] of message.matchAll(/\b[abc]\b/gu)) unreported.delete(`${name} ${cause}`);
+    });
+    for (const { name, cause, fails, thenMs } of steps) {
+      const key = `${name} ${cause}`;
+      if (fails) {
+        if (!current.has(key) && !unreported.has(key)) unreported.set(key, clock.now());
+        const episode = current.get(key) ?? {};
+        current.set(key, episode);
+        const persists = (): boolean => current.get(key) === episode;
+        const error = new HearsayError("ERR_SNAPSHOT", name, { cause });
+        troubles.add(error, { kind: "maps", name, cause, persists });
+      } else current.delete(key);
+      await clock.advance(thenMs);
+      for (const since of unreported.values()) expect(clock.now() - since).toBeLessThan(60_000);
+    }
+    isEnded = true;
+    troubles.end();
+    expect([...unreported.keys()]).toEqual([]);
+  });
   await fc.assert(property);
 });
 

@@ -3,7 +3,7 @@
  * @module
  */
 import crypto from "node:crypto";
-import type { JsonWebKey, KeyObject } from "node:crypto";
+import type { KeyObject, webcrypto } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../../core/codec/index.ts";
 import type { NoiseCipher, NoiseKeyPair, NoisePrimitives } from "../../core/codec/index.ts";
 import { withAlgorithm } from "./essentials.ts";
@@ -47,7 +47,10 @@ function runAlgorithms(): void {
 }
 
 /** The Node.js types have no overload for a key pair in which only one key is encoded. */
-type Generate = (type: string, options: object) => { publicKey: JsonWebKey; privateKey: KeyObject };
+type Generate = (
+  type: string,
+  options: object,
+) => { publicKey: webcrypto.JsonWebKey; privateKey: KeyObject };
 
 /**
  * The public key is encoded as JWK, which OpenSSL 3 reads many times faster than DER. It is encoded

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { FakeNode } from "../../../test/fake-node.ts";
 import { KeyPage } from "./key-pages.ts";
@@ -21,11 +21,11 @@ function pageOf(keys: Set<string>, query: PageQuery, node = new FakeNode()): Key
 const itemsOf = (page: KeyPage<string>): string[] =>
   [...page.items.items].filter((key) => key !== undefined);
 
-it("pages have each lasting key with the prefix once and in order, while others come and go", () => {
+it("pages have each lasting key with the prefix once and in order, while others come and go", async () => {
   const texts = fc.array(fc.string({ unit: fc.constantFrom("a", "b", "é"), maxLength: 4 }), {
     size: "medium",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       texts,
       texts,

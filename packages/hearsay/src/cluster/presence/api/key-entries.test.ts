@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyEntries } from "./key-entries.ts";
 
@@ -12,7 +12,7 @@ const poolOf = (metaOf: (i: number) => string) =>
 test.each([
   ["distinct", poolOf(String)],
   ["mostly equal", poolOf((i) => (i === 300 ? "other" : ""))],
-])("each version keeps its %s metas in the order of member and ref", (_, pool) => {
+])("each version keeps its %s metas in the order of member and ref", async (_, pool) => {
   const toggled = fc.tuple(fc.nat(599), fc.constantFrom(1, 1, 2, 200, 400), fc.constantFrom(1, 7));
   const property = fc.property(fc.array(toggled, { minLength: 8 }), (batches) => {
     let entries = new KeyEntries();
@@ -32,7 +32,7 @@ test.each([
       );
     }
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 test("a change among 5,000 entries reads few of them", () => {

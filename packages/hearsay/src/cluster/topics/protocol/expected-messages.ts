@@ -34,7 +34,7 @@ interface Expected {
 export class ExpectedMessages {
   private readonly batches = new Fifo<Expected>();
   private readonly awaited = new LazySet<string>();
-  private unnamed: Set<string> = new LazySet();
+  private readonly unnamed = new LazySet<string>();
 
   get deadline(): Instant {
     return this.batches.first?.dueAt ?? NEVER;
@@ -55,7 +55,8 @@ export class ExpectedMessages {
     const key = keyOf(source, number);
     if (this.awaited.delete(key)) return;
     if (this.unnamed.add(key).size <= MAX_UNNAMED_MESSAGES) return;
-    this.unnamed = new Set([...this.unnamed].slice(MAX_UNNAMED_MESSAGES / 2));
+    for (const oldest of this.unnamed.values().take(MAX_UNNAMED_MESSAGES / 2))
+      this.unnamed.delete(oldest);
   }
 
   timeout({ now, effects }: PubSubContext): void {

@@ -5,6 +5,7 @@
  * @module
  */
 import { LazySet, NO_CHANNELS } from "../../../core/kernel/index.ts";
+import type { ReadableSet } from "../../../core/kernel/index.ts";
 import { isLiveMember } from "../../../cluster/ownership/index.ts";
 import { drainStateIn } from "../../../gossip/swim/index.ts";
 import type { MemberView } from "../../../gossip/swim/index.ts";
@@ -29,7 +30,7 @@ export class DrainingMembers {
    * owners of such rings by itself, so this rule must be the same on all nodes: no key moves while
    * the cluster contains a composed node, which has channels but no drain state.
    */
-  withoutKeys(members: readonly MemberView[]): ReadonlySet<string> {
+  withoutKeys(members: readonly MemberView[]): ReadableSet<string> {
     const ignoresDrains = (member: MemberView): boolean =>
       isLiveMember(member) &&
       member.channels !== NO_CHANNELS &&

@@ -4,7 +4,7 @@
  * @module
  */
 import { LazyMap, LazySet, OUTAGE_MS } from "../../../core/kernel/index.ts";
-import type { Address, InstanceListing, Instant } from "../../../core/kernel/index.ts";
+import type { Address, InstanceListing, Instant, ReadableSet } from "../../../core/kernel/index.ts";
 import { keepRecent } from "./recent-entries.ts";
 
 export class InstanceList {
@@ -20,7 +20,7 @@ export class InstanceList {
    * The addresses in the latest list that included this node. A list without this node does not
    * prove that any instance is absent.
    */
-  private trusted: Set<Address> = new LazySet();
+  private trusted: ReadableSet<Address> = new LazySet();
 
   /**
    * Stores a new list. Returns whether its content, ignoring timestamps, differs from the previous

@@ -15,7 +15,7 @@ export class LostMajority {
   /** The members that the cluster had before the loss, in the order of their names. */
   private electorate: readonly string[] = [];
   /** The members of the electorate that have failed, and have not returned. */
-  private failed: Set<string> = new LazySet();
+  private readonly failed = new LazySet<string>();
 
   /** Returns the silent members, if they are still a majority of the electorate. */
   names(fateOf: (name: string) => Fate): string[] {
@@ -29,7 +29,8 @@ export class LostMajority {
 
   begin(electorate: readonly string[], failed: readonly string[]): void {
     this.electorate = electorate.toSorted();
-    this.failed = new Set(failed);
+    this.failed.clear();
+    for (const name of failed) this.failed.add(name);
   }
 
   forget(): void {

@@ -19,7 +19,7 @@ import {
   NEVER,
   SECOND_MS,
 } from "../../../core/kernel/index.ts";
-import type { Address, Instant } from "../../../core/kernel/index.ts";
+import type { Address, Instant, ReadableSet } from "../../../core/kernel/index.ts";
 
 const CALL_MS = 2 * SECOND_MS;
 /**
@@ -43,8 +43,8 @@ export class SeedList {
    * The members that this node met during its wait, and that have been up long enough to run a
    * ring.
    */
-  readonly olderMembers: Set<string> = new LazySet();
-  private addresses: Set<Address> = new LazySet();
+  readonly olderMembers: LazySet<string> = new LazySet();
+  private addresses: ReadableSet<Address> = new LazySet();
   /**
    * The seeds at which no member is known, but whose latest connection attempt was answered or
    * refused.

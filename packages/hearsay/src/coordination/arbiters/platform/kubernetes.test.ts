@@ -1,5 +1,5 @@
 /** What needs no API server. `interop/kubernetes-arbiter.test.ts` has the rest. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
 import { kubernetesArbiter } from "./kubernetes.ts";
@@ -42,14 +42,14 @@ test("outside of a pod, the errors name what is missing", async () => {
   });
 });
 
-test("any name gives a valid name of a Lease, in a form that does not change", () => {
+test("any name gives a valid name of a Lease, in a form that does not change", async () => {
   expect(leaseName("shop", "hearsay.locks")).toMatchInlineSnapshot(
     `"hearsay-shop-hearsay-locks-751511b5cae0eba3d0e25018fef6fa6f"`,
   );
   expect(leaseName("a", "b-c")).not.toBe(leaseName("a-b", "c"));
   const unit = fc.oneof(fc.nat(0x7f), fc.nat(0xff_ff));
   const text = fc.array(unit, { size: "medium" }).map((units) => String.fromCharCode(...units));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (cluster, name) => {
       expect(leaseName(cluster, name)).toMatch(/^[a-z][a-z\d-]{0,61}[a-z\d]$/u);
     }),

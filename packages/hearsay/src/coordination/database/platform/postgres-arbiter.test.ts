@@ -1,5 +1,5 @@
 /** What needs no database. `interop/postgres-arbiter.test.ts` has the rest. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { escapeText, unescapeText } from "../../../runtime/platform/services/escaping.ts";
 import { postgresArbiter } from "./postgres-arbiter.ts";
@@ -32,10 +32,10 @@ test.each([[undefined], [{ rowCount: 0 }], [[[], 0]]])("%j is no result", async 
   await expect(swap).rejects.toMatchObject({ code: "ERR_ARBITER" });
 });
 
-test("any text is stored as printable ASCII, in a form that does not change", () => {
+test("any text is stored as printable ASCII, in a form that does not change", async () => {
   expect(escapeText('a "%\0\u00E9\u{1F600}')).toBe('a "%0025%0000%00e9%d83d%de00');
   const unit = fc.oneof(fc.constantFrom(0x25, 0x30), fc.nat(0xff_ff));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(unit), (units) => {
       const text = String.fromCharCode(...units);
       expect(escapeText(text)).toMatch(/^[ -~]*$/u);

@@ -9,6 +9,7 @@
  */
 import type { ReportedHalt } from "../../../cluster/diagnosis/api/index.ts";
 import { LazySet, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { ReadableSet } from "../../../core/kernel/index.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { AskingContext } from "./ring-context.ts";
 import type { OwnHalt } from "./ring-context.ts";
@@ -38,7 +39,7 @@ export class Halts implements Subsystem {
   readonly #rings: AskingContext;
   readonly #own: () => OwnHalt[];
   #isAnswering = false;
-  #halted: ReadonlySet<string> = new LazySet();
+  #halted: ReadableSet<string> = new LazySet();
   #lastAsked = "";
 
   constructor(rings: AskingContext, own: () => OwnHalt[]) {

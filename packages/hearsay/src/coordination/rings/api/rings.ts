@@ -79,7 +79,7 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 
 export class Rings implements Subsystem {
   /** The agreement groups of maps, which are listed together with the rings. */
-  readonly others: Set<{ readonly view: RingView | undefined }> = new LazySet();
+  readonly others: LazySet<{ readonly view: RingView | undefined }> = new LazySet();
   readonly self: string;
   readonly host: CoordinationHost;
   readonly clock: Clock;

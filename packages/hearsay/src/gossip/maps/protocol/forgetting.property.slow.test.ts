@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { KINDS } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
@@ -88,8 +88,8 @@ describe.each(KINDS.filter(({ label }) => label !== "counter").map((kind) => [ki
       [", also when maps were full", 4 * LIMITS.maxEntries],
     ])(
       "nothing that was written is lost, and nothing that was deleted comes back%s",
-      (_name, max) => {
-        fc.assert(
+      async (_name, max) => {
+        await fc.assert(
           fc.property(fc.array(step, { maxLength: 80 }), (transcript) => {
             const { expected, maps } = play(kind as MapKind, transcript, max);
             for (const map of maps) expect(map).toEqual(expected);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../../scripts/gate.mjs";
 import { turnOf } from "../../anti-entropy/index.ts";
@@ -37,7 +37,7 @@ function attempt(act: () => void): void {
 }
 
 describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, kind) => {
-  test("malformed payloads, or payloads that have changed on their way, harm nothing", () => {
+  test("malformed payloads, or payloads that have changed on their way, harm nothing", async () => {
     const { comparison: theirs } = scene(kind, "bob");
     const payload = theirs.begin(TURN);
     const reported = scene(kind, "bob").comparison.answer(
@@ -47,7 +47,7 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
       },
     );
     const flips = fc.array(fc.tuple(fc.nat(5000), fc.integer({ min: 0, max: 255 })));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), flips, (garbage, changes) => {
         const { store, comparison } = scene(kind, "ann");
         for (const bytes of [

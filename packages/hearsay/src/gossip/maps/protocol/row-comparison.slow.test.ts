@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../../scripts/gate.mjs";
 import { KINDS } from "./kinds/kinds.ts";
@@ -6,14 +6,14 @@ import { rowsOf, Scene } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
 
 describe.each(KINDS.map((kind) => [kind.label, kind] as const))("two replicas: %s", (_, kind) => {
-  test("come to the same by one comparison, whatever they hold", () => {
+  test("come to the same by one comparison, whatever they hold", async () => {
     const write = fc.record({
       by: fc.nat(2),
       key: fc.nat(60).map(String),
       bytes: fc.oneof(fc.nat(50), fc.nat(7000)),
       deletes: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(write, { maxLength: 200 }),
         fc.integer({ min: 8192, max: 65_536 }),

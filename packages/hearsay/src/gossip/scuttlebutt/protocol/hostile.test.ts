@@ -1,5 +1,5 @@
 /** False, malformed and random messages are counted, and do not damage the per-member state. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../../scripts/gate.mjs";
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -133,7 +133,7 @@ const message: fc.Arbitrary<StateMessage> = fc.oneof(
 );
 
 describe("garbage", () => {
-  test("throws nothing, stays within the limits, and leaves a cluster that converges", () => {
+  test("throws nothing, stays within the limits, and leaves a cluster that converges", async () => {
     const property = fc.property(fc.array(message, { maxLength: 20 }), (messages) => {
       const nodes = new Handful("abc", { maxOwnerBytes: 1024, intervalMs: 500 });
       nodes.set("a", "zone", "eu");
@@ -149,10 +149,10 @@ describe("garbage", () => {
         expect(nodes.read(at, "b")).toBe("zone=us");
       }
     });
-    fc.assert(property, { numRuns: sized(40, 150) });
+    await fc.assert(property, { numRuns: sized(40, 150) });
   });
 
-  test("on a stream ends the stream", () => {
+  test("on a stream ends the stream", async () => {
     const property = fc.property(fc.array(fc.uint8Array(), { maxLength: 5 }), (chunks) => {
       const nodes = new Handful("ab");
       nodes.set("a", "zone", "eu");
@@ -162,7 +162,7 @@ describe("garbage", () => {
       nodes.put("a", { type: "failed", exchange, reason: "reset" });
       expect(nodes.read("a", "a")).toBe("zone=eu");
     });
-    fc.assert(property, { numRuns: 100 });
+    await fc.assert(property, { numRuns: 100 });
   });
 });
 
@@ -187,7 +187,7 @@ function violation(p: OwnerState, q: OwnerState): string | undefined {
 }
 
 describe("Scuttlebutt's invariant", () => {
-  test("holds after every delta, whatever is written, deleted, forgotten and left out", () => {
+  test("holds after every delta, whatever is written, deleted, forgotten and left out", async () => {
     const step = fc.oneof(
       fc.record({ do: fc.constant("set" as const), key: fc.nat(9), size: fc.nat(300) }),
       fc.record({ do: fc.constant("delete" as const), key: fc.nat(9) }),
@@ -218,7 +218,7 @@ describe("Scuttlebutt's invariant", () => {
         }
       }
     });
-    fc.assert(property, { numRuns: sized(200, 400) });
+    await fc.assert(property, { numRuns: sized(200, 400) });
   });
 
   test("is what the check above would miss if a delta left out an old key", () => {

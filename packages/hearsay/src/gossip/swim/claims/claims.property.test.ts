@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../../scripts/gate.mjs";
 import { parseAddress } from "../../../core/kernel/index.ts";
@@ -156,8 +156,8 @@ function apply(scene: ClaimsScene, step: Step): string[] {
   }
 }
 
-test("after any sequence of claims the table is what a dumb model of the rules says", () => {
-  fc.assert(
+test("after any sequence of claims the table is what a dumb model of the rules says", async () => {
+  await fc.assert(
     fc.property(steps, (sequence) => {
       const scene = new ClaimsScene("bcd", RECLAIM_MS);
       const model = new Model("bcd");
@@ -171,8 +171,8 @@ test("after any sequence of claims the table is what a dumb model of the rules s
   );
 });
 
-test("no claim lowers an incarnation, wakes the dead without a higher one, or turns us against ourselves", () => {
-  fc.assert(
+test("no claim lowers an incarnation, wakes the dead without a higher one, or turns us against ourselves", async () => {
+  await fc.assert(
     fc.property(steps, (sequence) => {
       const scene = new ClaimsScene("bcd", RECLAIM_MS);
       for (const step of sequence) {
@@ -197,8 +197,8 @@ test("no claim lowers an incarnation, wakes the dead without a higher one, or tu
   );
 });
 
-test("events replayed are the member table, and every accepted claim is told on once", () => {
-  fc.assert(
+test("events replayed are the member table, and every accepted claim is told on once", async () => {
+  await fc.assert(
     fc.property(steps, (sequence) => {
       const scene = new ClaimsScene("bcd", RECLAIM_MS);
       for (const step of sequence) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../../scripts/gate.mjs";
 import { Writer } from "../../../core/codec/index.ts";
@@ -119,8 +119,8 @@ test("any other first byte is no message of ours", () => {
   }
 });
 
-test("random bytes end in a message, in waiting or in a decode error", () => {
-  fc.assert(
+test("random bytes end in a message, in waiting or in a decode error", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(6), fc.nat(), (bytes, type, seed) => {
       const whole = Uint8Array.of(type, ...bytes);
       const flipped = joined(piecesOf(9));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseAddress, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Address, Incarnation, Instant, PeerId } from "../../../core/kernel/index.ts";
@@ -134,10 +134,10 @@ test("a move keeps the member and gives up the old peer", () => {
   expect(peers.nameOf(m1.peer)).toBe("m1");
 });
 
-test("any history of states leaves groups, counts and samples right", () => {
+test("any history of states leaves groups, counts and samples right", async () => {
   const states: MemberState[] = ["alive", "suspect", "dead", "left"];
   const step = fc.tuple(fc.nat(7), fc.constantFrom(...states));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.nat(), (steps, seed) => {
       const { table, members, rng } = tableOf(8, new Sfc32(seed));
       for (const [i, state] of steps) {

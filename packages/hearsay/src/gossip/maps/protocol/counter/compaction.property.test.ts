@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../../../scripts/gate.mjs";
 import { rowsOf } from "../test/scene.ts";
@@ -40,10 +40,10 @@ class Simulation {
   }
 }
 
-test("a counter is exact after each separation in which few processes begin, however long it lasts", () => {
+test("a counter is exact after each separation in which few processes begin, however long it lasts", async () => {
   // Each step begins at most one process.
   const separation = fc.array(step, { minLength: 8, maxLength: (3 * KEPT) / 4 - 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(separation, { minLength: 20, maxLength: 25 }), (separations) => {
       const simulation = new Simulation();
       const { scene, nodes } = simulation;
@@ -58,8 +58,8 @@ test("a counter is exact after each separation in which few processes begin, how
   );
 });
 
-test("after any separations all nodes agree, and the value is exact unless one of them reports it", () => {
-  fc.assert(
+test("after any separations all nodes agree, and the value is exact unless one of them reports it", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 300, maxLength: 400 }), (steps) => {
       const simulation = new Simulation();
       const { scene, nodes } = simulation;
