@@ -48,8 +48,13 @@ export class MapTime {
   }
 
   /** The error of a write's stamp, which can derive from any earlier stamp of its key or its writer. */
-  ofStamp({ call }: Write): ErrorBounds {
-    return this.#bounds(call.settledMs, this.#strayMs <= call.settledMs);
+  ofStamp({ writer, call }: Write): ErrorBounds {
+    const { behindMs, aheadMs } = this.#bounds(call.settledMs, this.#strayMs <= call.settledMs);
+    // A node with a wrong clock has taken its time from a message, which was delayed.
+    const { latencyMs, line } = this.#history.plan;
+    const isCorrected = this.#wrongRuns(call.calledMs).includes(writer);
+    const delayMs = isCorrected ? Math.max(latencyMs[1], line?.latencyMs ?? 0) : 0;
+    return { behindMs: behindMs + delayMs, aheadMs };
   }
 
   /** The errors that the expiry time of a write can have: those of the clocks until then. */
