@@ -22,7 +22,6 @@ import { jsonValue } from "../server/json-value.ts";
 import { bytesRoute, eventsRoute, readingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 import type { StreamSlots } from "../server/stream-slots.ts";
-import { isTurnOver, nextTurn } from "../../turns.ts";
 import { withBody } from "../server/with-body.ts";
 
 export type PresenceNode = Pick<HearsayNode, "presence">;
@@ -76,7 +75,9 @@ export function presenceRoutes(
         const room = node.presence(params.room);
         await waitUntilReady(room);
         const maxKeys = Number(query.limit ?? MAX_PRESENT_KEYS);
-        const keys = await firstKeys(room.keys(), query.after ?? "", maxKeys + 1);
+        const keys = Iterator.from(room.keys(query.after))
+          .take(maxKeys + 1)
+          .toArray();
         const left = new Set(keys);
         const present = takePage(room, left, maxKeys);
         return { present, next: left.size === 0 ? undefined : keys[keys.length - left.size - 1] };
@@ -187,24 +188,6 @@ async function waitUntilReady(room: Presence): Promise<void> {
     const message = `not all members have sent their entries within ${READY_MS} ms; try again`;
     throw new HearsayError("ERR_TIMEOUT", message);
   }
-}
-
-/**
- * Returns the smallest keys after `after`. It sorts in chunks, because sorting a large room at once
- * would block the event loop.
- */
-async function firstKeys(
-  all: readonly string[],
-  after: string,
-  maxKeys: number,
-): Promise<string[]> {
-  let first: string[] = [];
-  for (let at = 0; at < all.length; at += 4 * MAX_PRESENT_KEYS) {
-    if (isTurnOver()) await nextTurn();
-    const more = all.slice(at, at + 4 * MAX_PRESENT_KEYS).filter((key) => key > after);
-    first = [...first, ...more].toSorted().slice(0, maxKeys);
-  }
-  return first;
 }
 
 /** Builds one page, and removes the page's keys from `keys`. */

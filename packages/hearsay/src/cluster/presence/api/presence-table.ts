@@ -5,6 +5,8 @@
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
 import { KeyEntries } from "./key-entries.ts";
+import { itemsAfter, withItem, withoutItem } from "./sorted-chunks.ts";
+import type { Chunks } from "./sorted-chunks.ts";
 
 /** One appearance of a key in a room, such as one tab of a user. */
 export interface PresenceEntry {
@@ -41,6 +43,8 @@ export class PresenceTable {
   readonly #members = new LazyMap<string, MemberEntries>();
   /** The entries, keyed by room and then by key. */
   readonly #rooms = new LazyMap<string, Room>();
+  /** The keys of each room, in ascending order. */
+  readonly #sorted = new LazyMap<string, Chunks<string>>();
   /**
    * For each watched room, the keys that have changed since the last `takeChanges`, with their
    * entries at that time.
@@ -70,8 +74,9 @@ export class PresenceTable {
     return this.#members.get(member)?.bytes ?? 0;
   }
 
-  keys(room: string): string[] {
-    return [...(this.#rooms.get(room)?.keys() ?? [])];
+  /** Yields the keys that are present now in ascending order, starting behind `after`. */
+  keys(room: string, after: string | undefined): Iterable<string> {
+    return itemsAfter(this.#sorted.get(room) ?? [], (key) => after !== undefined && key <= after);
   }
 
   /** Returns the entries of a key, in the same order on all nodes. */
@@ -87,6 +92,7 @@ export class PresenceTable {
     owned.entries.set(entry.ref, entry);
     owned.bytes += memoryOf(entry);
     const keys = valueOf(this.#rooms, entry.room, (): Room => new Map());
+    if (!keys.has(entry.key)) this.#editKeys(entry, withItem);
     keys.set(entry.key, (keys.get(entry.key) ?? NO_ENTRIES).with(entry));
   }
 
@@ -100,8 +106,9 @@ export class PresenceTable {
     if (owned.entries.size === 0) this.#members.delete(member);
     const keys = this.#rooms.get(entry.room) as Room;
     const entries = (keys.get(entry.key) as KeyEntries).without(entry);
-    if (entries.size === 0) keys.delete(entry.key);
-    else keys.set(entry.key, entries);
+    if (entries.size > 0) return void keys.set(entry.key, entries);
+    keys.delete(entry.key);
+    this.#editKeys(entry, withoutItem);
     if (keys.size === 0) this.#rooms.delete(entry.room);
   }
 
@@ -122,7 +129,13 @@ export class PresenceTable {
   }
 
   clear(): void {
-    for (const map of [this.#members, this.#rooms, this.#before]) map.clear();
+    for (const map of [this.#members, this.#rooms, this.#sorted, this.#before]) map.clear();
+  }
+
+  #editKeys({ room, key }: PresenceEntry, edit: typeof withItem<string>): void {
+    const keys = edit(this.#sorted.get(room) ?? [], key, (a, b) => a < b);
+    if (keys.length === 0) this.#sorted.delete(room);
+    else this.#sorted.set(room, keys);
   }
 
   #touch({ room, key }: PresenceEntry): void {

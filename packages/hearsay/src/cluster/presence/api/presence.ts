@@ -114,16 +114,15 @@ export class Presence<Meta = unknown> {
 
   /** Returns one entry for each key that is present, sorted by key. */
   list(): Present<Meta>[] {
-    const keys = this.keys().sort();
-    return keys.map((key) => this.get(key) as Present<Meta>);
+    return Array.from(this.keys(), (key) => this.get(key) as Present<Meta>);
   }
 
   /**
-   * Returns the keys in no particular order. The agent uses it to list a large room in parts.
+   * Returns the keys behind `after` in ascending order. The agent lists a large room in parts.
    * @internal
    */
-  keys(): string[] {
-    return this.#node.table.keys(this.room);
+  keys(after?: string): Iterable<string> {
+    return this.#node.table.keys(this.room, after);
   }
 
   /** Returns the entry of one key, or `undefined` if the key is absent. */
