@@ -269,7 +269,7 @@ it("lists a large room in pages and parts, each key once", async () => {
   const changes = await open(a, "GET /v1/presence/hall/changes");
   expect(await changes.next("present", 4)).toMatchObject({ isLast: true });
   const parts = changes.events.flatMap((part) => part["present"] as { key: string }[]);
-  expect(parts.map(({ key }) => key)).toEqual(keys);
+  expect(parts.map(({ key }) => key)).toEqual(keys.toSorted());
 });
 
 it("shows Serf's events and queries in a stream and in the monitor, and takes an answer", async () => {
