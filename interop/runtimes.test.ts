@@ -1,4 +1,4 @@
-/** One encrypted cluster of this Node, Node 22, 24 and 26, Bun and Deno, which find each other by `createNode()`. */
+/** One encrypted cluster of Node.js, Bun and Deno, which find each other by `createNode()`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync } from "node:fs";
@@ -11,21 +11,17 @@ import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
 const PROGRAM = join(import.meta.dirname, "test", "any-runtime.mjs");
-/** `.ci/run` installs them, each in a folder such as `nodejs-22.22.3`. */
+/** `.ci/run` installs them, each in a folder with its name and version. */
 const TOP = process.env["HEARSAY_RUNTIMES"] ?? "";
 const OTHERS = [
-  ["nodejs-22", "node"],
-  ["nodejs-24", "node"],
-  ["nodejs-26", "node"],
-  ["bun-1.5", "bun"],
-  ["deno-2.9", "deno", "run", "--allow-all", "--no-config", "--node-modules-dir=manual"],
+  ["bun-1.5.0", "bun"],
+  ["deno-2.9.10", "deno", "run", "--allow-all", "--no-config", "--node-modules-dir=manual"],
 ] as const;
 
-const lines = OTHERS.map(([name, program, ...flags]) => {
-  const folder = (existsSync(TOP) ? readdirSync(TOP) : []).find((one) => one.startsWith(name));
-  return folder === undefined ? [] : [join(TOP, folder, "bin", program)].concat(flags);
-});
-const isMissing = lines.some(({ length }) => length === 0);
+const lines = OTHERS.map(([folder, program, ...flags]) =>
+  [join(TOP, folder, "bin", program)].concat(flags),
+);
+const isMissing = lines.some(([program = ""]) => !existsSync(program));
 
 test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : undefined))(
   "each runtime asks all, hears all, and reads what all have written, also after a crash",
@@ -38,16 +34,15 @@ test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : 
       DENO_NO_UPDATE_CHECK: "1",
       DO_NOT_TRACK: "1",
     };
-    const all = [[process.execPath], [process.execPath], ...lines].map(
-      ([program = "", ...flags]) => {
-        const child = spawn(program, [...flags, PROGRAM, "7"], { env });
-        const one = { child, output: "", ended: once(child, "close") };
-        for (const stream of [child.stdout, child.stderr]) {
-          stream.on("data", (chunk: Buffer) => (one.output += chunk.toString()));
-        }
-        return one;
-      },
-    );
+    const commands = [[process.execPath], [process.execPath], ...lines];
+    const all = commands.map(([program = "", ...flags]) => {
+      const child = spawn(program, [...flags, PROGRAM, String(commands.length)], { env });
+      const one = { child, output: "", ended: once(child, "close") };
+      for (const stream of [child.stdout, child.stderr]) {
+        stream.on("data", (chunk: Buffer) => (one.output += chunk.toString()));
+      }
+      return one;
+    });
     try {
       const said = () => all.map(({ output }) => output).join("\n--\n");
       await until(said, 2 * START_MS, () => all.every(({ output }) => output.includes("all done")));

@@ -21,7 +21,7 @@ jobs:
     timeout-minutes: 300
     # .ci/run installs Debian's packages, and tests make network namespaces: both need root.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

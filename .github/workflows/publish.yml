@@ -25,10 +25,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # Trusted publishing needs npm 11.5.1 or later, which Node.js 24 brings.
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           check-latest: true
           package-manager-cache: false
       - name: Build, pack and try the packs

@@ -14,7 +14,6 @@ jobs:
       fail-fast: false
       matrix:
         system: [macos-latest, windows-latest]
-        node: [20, 24]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
@@ -23,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - run: npm test
         env:
           # Tests that need a program of Linux are skipped. With CI=true they would fail.

@@ -294,26 +294,6 @@ export function guidePages() {
   );
 }
 
-/**
- * Returns the README as it applies to a reader whose Node.js cannot run TypeScript. Only the file
- * extension changes.
- * @param {string} readme
- */
-export function asJavaScript(readme) {
-  return readme.replaceAll(".mts", ".mjs");
-}
-
-/**
- * Runs the README's program as JavaScript and as TypeScript.
- * @param {string} readme
- * @param {string} modules
- * @param {Assertions} assertions
- */
-async function checkReadme(readme, modules, assertions) {
-  await checkGuide("README.md as JavaScript", asJavaScript(readme), modules, assertions);
-  await checkGuide("README.md as TypeScript", readme, modules, assertions);
-}
-
 if (runsAs(import.meta.url)) {
   const named = process.argv.slice(2).map((path) => basename(path));
   const pages = guidePages();
@@ -324,8 +304,7 @@ if (runsAs(import.meta.url)) {
     if (named.length > 0 && !named.includes(basename(page))) continue;
     const markdown = readFileSync(join(root, page), "utf8");
     const modules = join(root, "node_modules");
-    if (page === "README.md") await checkReadme(markdown, modules, assertions);
-    else await checkGuide(page, markdown, modules, assertions);
+    await checkGuide(page, markdown, modules, assertions);
   }
   assertions.conclude("guides");
 }

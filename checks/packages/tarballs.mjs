@@ -216,8 +216,8 @@ async function consume(folder, library, assertions) {
   // A web page has no Node types, so the entry points for browsers must not need them.
   const hosted = new Set([library.manifest.name, `${library.manifest.name}/node`]);
   write("page.ts", consumer(specifiers.filter((specifier) => !hosted.has(specifier))));
-  const strict = { strict: true, noEmit: true, target: "ES2022", skipLibCheck: false };
-  const lib = ["ES2023", "ESNext.Disposable"];
+  const strict = { strict: true, noEmit: true, target: "ES2025", skipLibCheck: false };
+  const lib = ["ES2025", "ESNext.Disposable"];
   const typeRoots = [join(root, "node_modules", "@types")];
   /** @type {Record<string, object>} */
   const projects = {

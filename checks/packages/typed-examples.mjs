@@ -31,7 +31,7 @@ const compilerOptions = {
   checkJs: true,
   noEmit: true,
   module: "nodenext",
-  target: "es2023",
+  target: "es2025",
   types: ["node"],
   skipLibCheck: true,
   // For NestJS.

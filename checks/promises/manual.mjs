@@ -11,7 +11,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, run } from "../gate/programs.mjs";
 import { checkExamples, runnableBlocks } from "../packages/examples.mjs";
-import { asJavaScript, checkGuide, guideBlocks, isGuide } from "../packages/guides.mjs";
+import { checkGuide, guideBlocks, isGuide } from "../packages/guides.mjs";
 import { checkTypedExamples } from "../packages/typed-examples.mjs";
 import { root } from "../rules/sources.mjs";
 import { baselineFolder, must } from "./baseline.mjs";
@@ -67,8 +67,7 @@ export async function checkManual({ name, work }, assertions) {
   removeUnchanged(work, root);
   await checkExamples(work, assertions);
   for (const [path, markdown] of changedGuides(pages, today)) {
-    const runnable = path === "README.md" ? asJavaScript(markdown) : markdown;
-    await checkGuide(path, runnable, modules, assertions);
+    await checkGuide(path, markdown, modules, assertions);
   }
 }
 

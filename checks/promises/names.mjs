@@ -62,7 +62,7 @@ function compile(promised, work) {
     strict: true,
     noEmit: true,
     skipLibCheck: true,
-    target: "es2023",
+    target: "es2025",
     module: "nodenext",
     types: ["node"],
     typeRoots: [join(root, "node_modules", "@types")],

@@ -175,7 +175,7 @@ async function bundle(name, options, outputs) {
     cwd: inPackages(name),
     platform: "node",
     resolve: { alias, mainFields: ["module", "main"] },
-    transform: { target: "es2022" },
+    transform: { target: "es2025" },
     tsconfig: false,
     onLog: (level, log, print) => print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
     ...options,

@@ -19,9 +19,9 @@ export async function checkJest({ folder, library }, assertions) {
   const project = new Project(folder, assertions, {
     jest: { transform: { "\\.ts$": ["ts-jest", { tsconfig: "tsconfig.json" }] } },
   });
-  const tools = ["jest@latest", "ts-jest@latest", "typescript@5.9.3", "@types/jest@30.0.0"];
+  const tools = ["jest@latest", "ts-jest@latest", "typescript@6.0.3", "@types/jest@30.0.0"];
   if (!(await project.install([library.tarball, ...tools]))) return;
-  const compilerOptions = { module: "commonjs", target: "es2022", strict: true };
+  const compilerOptions = { module: "commonjs", target: "es2025", strict: true, types: ["jest"] };
   project.write("tsconfig.json", JSON.stringify({ compilerOptions }));
   project.write("required.test.js", REQUIRED + TEST);
   project.write("typed.test.ts", IMPORTED + TEST);

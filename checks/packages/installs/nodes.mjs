@@ -8,14 +8,9 @@ import { lacks } from "../../../scripts/gate.mjs";
 import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
-/**
- * The versions to test, chosen from conda-forge's builds: the oldest supported version, the first
- * that can `require` an ES module, and a recent version of each later release line.
- */
-const VERSIONS = ["20.1.0", "20.19.3", "22.22.3", "24.16.0"];
+/** The oldest supported version among conda-forge's builds. */
+const OLDEST = "26.1.0";
 
-/** From this version on, programs may mix `import` and `require`. */
-const MIXES = "20.19.3";
 const MIXED = `const required = require("hearsay");
 import("hearsay").then(async (imported) => {
   const different = Object.keys(imported).filter((name) => imported[name] !== required[name]);
@@ -35,17 +30,17 @@ export async function checkNodes({ folder, library }, assertions) {
   project.write("import.mjs", IMPORTED + PRINT);
   project.write("require.cjs", REQUIRED + PRINT);
   project.write("mixed.cjs", MIXED);
-  for (const version of VERSIONS) {
-    const prefix = join(folder, `node-${version}`);
-    const create = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge"];
-    const outcome = await project.run(["micromamba", ...create, `nodejs=${version}`]);
-    if (lacks(outcome.code === 0 ? undefined : `micromamba cannot install Node ${version}`))
-      continue;
-    const node = join(prefix, "bin", "node");
+  const nodes = new Map([[process.versions.node, process.execPath]]);
+  const prefix = join(folder, "oldest");
+  const create = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge"];
+  const outcome = await project.run(["micromamba", ...create, `nodejs=${OLDEST}`]);
+  if (!lacks(outcome.code === 0 ? undefined : `micromamba cannot install Node ${OLDEST}`)) {
+    nodes.set(OLDEST, join(prefix, "bin", "node"));
+  }
+  for (const [version, node] of nodes) {
     for (const file of ["import.mjs", "require.cjs"]) {
       await project.runs(`Node ${version} runs ${file}`, [node, file], /^hello$/mu);
     }
-    if (VERSIONS.indexOf(version) < VERSIONS.indexOf(MIXES)) continue;
     const claim = `on Node ${version}, import and require give the same classes and shared node`;
     await project.runs(claim, [node, "mixed.cjs"], /^0 true$/mu);
   }

@@ -7,7 +7,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { asJavaScript, checkGuide, guideBlocks } from "../guides.mjs";
+import { checkGuide, guideBlocks } from "../guides.mjs";
 import { packWithNpm, publishedFolders } from "../packages.mjs";
 import { Assertions } from "../../gate/report.mjs";
 import { root } from "../../rules/sources.mjs";
@@ -28,7 +28,7 @@ async function tryPacks(project, destination, assertions) {
   }
   if (!(await project.install(packs.map(({ tarball }) => tarball)))) return;
 
-  const readme = asJavaScript(readFileSync(join(root, "README.md"), "utf8"));
+  const readme = readFileSync(join(root, "README.md"), "utf8");
   assertions.that(guideBlocks(readme).length > 0, "the README has a program");
   await checkGuide("README.md", readme, join(project.folder, "node_modules"), assertions);
 

@@ -11,7 +11,7 @@ import { Project } from "./project.mjs";
  * The TypeScript versions to test: the oldest that is supported, the last that is written in
  * JavaScript, and the one that this repository uses.
  */
-const COMPILERS = ["5.4.5", "6.0.3", "7.0.2"];
+const COMPILERS = ["5.4.5", "6.0.3", "7.1.2"];
 
 /**
  * The module settings that `tsc --init` and the common base configurations use.
@@ -55,7 +55,7 @@ node.handle("length", (text: string) => text.length);
 export async function checkTypeScript({ folder, library }, assertions) {
   const project = new Project(folder, assertions);
   const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`);
-  if (!(await project.install([library.tarball, "@types/node@20", ...compilers]))) return;
+  if (!(await project.install([library.tarball, "@types/node@26", ...compilers]))) return;
   const imports = entryPoints(library.manifest).map((name, index) => {
     return `import * as entry${index} from "${name}";\n`;
   });
