@@ -121,8 +121,6 @@ interface ThreadOptions<Result> {
   readonly onPart: PartListener | undefined;
 }
 
-const NO_WORK = { filename: "node:os", name: "platform" } as const;
-
 async function runOnThreads<Job, Result>(
   work: Work<Job, Result>,
   jobs: readonly Job[],
@@ -151,10 +149,6 @@ async function runOnThreads<Job, Result>(
   let destroyed: Promise<void> | undefined;
   const abort = (): void => void (destroyed = pool.destroy());
   try {
-    // Node.js 20 aborts the process if a thread is terminated while it is starting. So wait until
-    // each thread has answered a no-op call.
-    const start = (): Promise<Result> => pool.run(undefined as Job, NO_WORK);
-    await Promise.all(Array.from({ length: threads }, start));
     signal?.addEventListener("abort", abort);
     await Promise.all(Array.from({ length: threads }, feedThread));
   } finally {

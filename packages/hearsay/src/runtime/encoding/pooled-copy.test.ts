@@ -19,12 +19,9 @@ test("a copy above 1 KiB has a buffer of its own", () => {
 test("transferring the buffer of one copy does not empty the others", () => {
   const small = copies(3, 10);
   const { port1 } = new MessageChannel();
-  try {
-    port1.postMessage(small[1], [small[1]!.buffer as ArrayBuffer]);
-  } catch (error) {
-    // Node.js 20 copies such a buffer, and later versions refuse it.
-    expect(error).toMatchObject({ name: "DataCloneError" });
-  }
+  expect(() => port1.postMessage(small[1], [small[1]!.buffer as ArrayBuffer])).toThrow(
+    expect.objectContaining({ name: "DataCloneError" }),
+  );
   port1.close();
   expect(small.map(({ length }) => length)).toEqual([10, 10, 10]);
 });

@@ -27,7 +27,7 @@ function untransferableBuffer(size: number): ArrayBuffer {
     const { process } = globalThis as unknown as Host;
     process.getBuiltinModule("node:worker_threads").markAsUntransferable(buffer);
   } catch {
-    // Other runtimes may lack the function.
+    // Browsers lack the function.
   }
   return buffer;
 }

@@ -74,8 +74,6 @@ describe.runIf(process.platform === "linux")("the kernel", () => {
     await node.start();
     await node.lock("other", () => {}, { policy: "majority" });
     await expect(node.acquireLock("report", { timeoutMs: 0 })).rejects.toThrow("is held by");
-    worker.postMessage("block", []);
-    await once(worker, "message");
     await worker.terminate();
     expect(await node.lock("report", () => "granted")).toBe("granted");
   });

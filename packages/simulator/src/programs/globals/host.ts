@@ -30,10 +30,11 @@ export const host: Host = globalThis as unknown as Host;
 
 /** @throws HearsayError `ERR_OPTION` outside Node.js */
 export function builtin<Name extends keyof Modules>(name: Name): Modules[Name] {
+  // A bundler may give a web page a `process` object that lacks the function.
   const found = (host as Partial<Host>).process?.getBuiltinModule?.(name);
   if (found !== undefined) return found as Modules[Name];
   const message =
-    "globals: virtual globals need AsyncLocalStorage from Node.js 20.16, 22.3 or later. " +
+    "globals: virtual globals need AsyncLocalStorage from Node.js. " +
     "In a browser, omit the option and use the clock and timers of the program's `platform` argument";
   throw new HearsayError("ERR_OPTION", message, { option: "globals", received: true });
 }

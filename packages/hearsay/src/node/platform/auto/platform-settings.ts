@@ -187,8 +187,8 @@ function pauseMeter(): () => number {
 }
 
 function isListeningWorker(): boolean {
-  const cluster = process.getBuiltinModule?.("node:cluster") as { worker?: { state?: string } };
-  return cluster?.worker?.state === "listening";
+  const cluster = process.getBuiltinModule("node:cluster") as { worker?: { state?: string } };
+  return cluster.worker?.state === "listening";
 }
 
 function textOf(path: string): string {

@@ -7,9 +7,9 @@
  * @see docs/internals/testing.md#hot-reload
  * @module
  */
+import asyncHooks from "node:async_hooks";
 import fs from "node:fs";
 import type { CallSite, Frame } from "./call-site.ts";
-import { ModuleContext } from "./module-context.ts";
 import { probe } from "../../../runtime/platform/probes.ts";
 
 /** A job, handler, subscriber or listener that a module has added to a node. */
@@ -64,7 +64,7 @@ export class Evaluations {
   /** For each module, the evaluation of each layer. */
   readonly #modules = new Map<string, Map<string, Evaluation>>();
   /** The evaluations that have led to the running code, from the earliest to the latest. */
-  readonly #context = new ModuleContext<readonly Evaluation[]>();
+  readonly #context = new asyncHooks.AsyncLocalStorage<readonly Evaluation[]>();
 
   /**
    * Returns the evaluation that makes a call, or `undefined` if a request handler makes it.
@@ -73,7 +73,7 @@ export class Evaluations {
   of({ frames }: CallSite, call: string): Evaluation | undefined {
     const outermost = frames.at(-1);
     if (outermost?.isTopLevel === true) return this.#enter(outermost.file, outermost, call);
-    const latest = outermost && this.#context.value?.at(-1);
+    const latest = outermost && this.#context.getStore()?.at(-1);
     return latest?.isReplaced === false ? latest : undefined;
   }
 
@@ -96,7 +96,7 @@ export class Evaluations {
   #enter(module: string, frame: Frame, call: string): Evaluation {
     const layers = this.#modules.get(module) ?? new Map<string, Evaluation>();
     this.#modules.set(module, layers);
-    const context = this.#context.value ?? [];
+    const context = this.#context.getStore() ?? [];
     // The context of an awaited function does not reach the loop around it, so the calls that the
     // function makes can only be distinguished by their arguments.
     const key = frame.isAsync ? `${frame.position} ${call}` : frame.position;
@@ -112,7 +112,7 @@ export class Evaluations {
     }
     current.calls.add(key);
     const others = context.filter((one) => one !== current && !one.isReplaced);
-    this.#context.enter([...others, current]);
+    this.#context.enterWith([...others, current]);
     return current;
   }
 }

@@ -2,11 +2,10 @@
  * Plays a development server in the test's process: it evaluates modules with the stack frames that Vite's have.
  * @module
  */
-import asyncHooks, { AsyncResource } from "node:async_hooks";
+import { AsyncResource } from "node:async_hooks";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { vi } from "vitest";
 
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 
@@ -17,7 +16,6 @@ export class DevServer {
   readonly #imports: Record<string, unknown>;
   /** One resource for all evaluations, so a context that a module leaves on it would reach the next. */
   readonly #resource = new AsyncResource("DevServer");
-  readonly #createHook = vi.spyOn(asyncHooks, "createHook");
 
   /** @param imports the variables of each module, besides `log` */
   constructor(imports: Record<string, unknown>) {
@@ -36,9 +34,6 @@ export class DevServer {
   }
 
   close(): void {
-    // An enabled hook would slow down the promises of all later test files.
-    for (const { value } of this.#createHook.mock.results) value.disable();
-    this.#createHook.mockRestore();
     rmSync(this.folder, { recursive: true });
   }
 }
