@@ -3,19 +3,8 @@
  * `name: N passed, N failed`. A scan of files ends with `name: N files scanned, N failed` instead.
  * @module
  */
-import { realpathSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 
 /** @typedef {import("../rules/sources.mjs").Finding} Finding */
-
-/**
- * Whether a module is the entry point of the process, as opposed to being imported by its test.
- * @param {string} url
- */
-export function runsAs(url) {
-  const started = process.argv[1];
-  return started !== undefined && realpathSync(started) === fileURLToPath(url);
-}
 
 /**
  * Prints the result of a scan of files. Each finding counts as a failure, but a file without

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { isNightly } from "../../scripts/gate.mjs";
 import { isGuide } from "./guides.mjs";
 import { describe, run } from "../gate/programs.mjs";
-import { Assertions, runsAs } from "../gate/report.mjs";
+import { Assertions } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
 /**
@@ -111,7 +111,7 @@ function lines(text) {
   return text.trimEnd().split(/\r?\n/u);
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const assertions = new Assertions();
   await checkExamples(root, assertions);
   assertions.conclude("examples");

@@ -30,7 +30,7 @@ import { tmpdir } from "node:os";
 import { basename, delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../../scripts/free-port.mjs";
-import { Assertions, runsAs } from "../gate/report.mjs";
+import { Assertions } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
 /**
@@ -294,7 +294,7 @@ export function guidePages() {
   );
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const named = process.argv.slice(2).map((path) => basename(path));
   const pages = guidePages();
   const unknown = named.filter((name) => !pages.some((page) => basename(page) === name));

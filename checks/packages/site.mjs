@@ -14,7 +14,7 @@ import { basename, extname, join, normalize, sep } from "node:path";
 import { chromium } from "playwright-core";
 import { lacksProgram } from "../../scripts/gate.mjs";
 import { entryPointsOf, homesOf } from "../rules/api-report.mjs";
-import { Assertions, runsAs } from "../gate/report.mjs";
+import { Assertions } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
 const DIST = join(root, "site", "dist");
@@ -193,7 +193,7 @@ async function read(executablePath, assertions) {
   }
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const assertions = new Assertions();
   if (!process.argv.includes("--built")) {
     const { status } = spawnSync(process.execPath, ["site/build.mjs"], {

@@ -23,7 +23,7 @@ import { formatMessage } from "publint/utils";
 import { isNightly } from "../../scripts/gate.mjs";
 import { pack } from "./packages.mjs";
 import { describe, run } from "../gate/programs.mjs";
-import { Assertions, reportFigure, runsAs } from "../gate/report.mjs";
+import { Assertions, reportFigure } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
 /**
@@ -239,7 +239,7 @@ async function consume(folder, library, assertions) {
   }
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const assertions = new Assertions();
   await checkTarballs(assertions);
   assertions.conclude("tarballs");

@@ -21,7 +21,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { guidePages } from "./guides.mjs";
 import { describe, run } from "../gate/programs.mjs";
-import { Assertions, runsAs } from "../gate/report.mjs";
+import { Assertions } from "../gate/report.mjs";
 import { root } from "../rules/sources.mjs";
 
 const tsc = join(root, "node_modules", ".bin", "tsc");
@@ -84,7 +84,7 @@ export async function checkTypedExamples(pages, assertions) {
   }
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const paths = [
     ...guidePages(),
     ...readdirSync(join(root, "docs", "recipes")).map((file) => `docs/recipes/${file}`),

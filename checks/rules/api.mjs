@@ -13,7 +13,7 @@ import { dirname, join } from "node:path";
 import { entryPointsOf, reportsOf } from "./api-report.mjs";
 import { readDeclarations } from "./declaration-file.mjs";
 import { checkShown, shownIn } from "./shown-names.mjs";
-import { reportFindings, runsAs } from "../gate/report.mjs";
+import { reportFindings } from "../gate/report.mjs";
 import { root } from "./sources.mjs";
 
 /** @typedef {import("./api-report.mjs").EntryPoint} EntryPoint */
@@ -150,7 +150,7 @@ function check(docs, entryPoints) {
   ]);
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const docs = readFiles(
     "README.md",
     "packages/*/README.md",

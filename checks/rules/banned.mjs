@@ -6,7 +6,7 @@
  * @module
  */
 import { join } from "node:path";
-import { reportFindings, runsAs } from "../gate/report.mjs";
+import { reportFindings } from "../gate/report.mjs";
 import { isTest, readLibrary, readTree, visit } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
@@ -73,7 +73,7 @@ function judge({ type, operator, name, id, declare }, parent, file) {
   return `declares the global ${id.name}; only platform/ touches the host`;
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const tree = readLibrary();
   for (const sources of ["adapters/src", "agent/src"]) {
     for (const [path, text] of readTree(join(import.meta.dirname, "../../packages", sources)))

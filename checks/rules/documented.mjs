@@ -10,7 +10,7 @@
 import { posix } from "node:path";
 import { parseSync } from "oxc-parser";
 import { headerOf } from "./headers.mjs";
-import { reportFindings, runsAs } from "../gate/report.mjs";
+import { reportFindings } from "../gate/report.mjs";
 import { readLibrary } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
@@ -180,7 +180,7 @@ function commentOf({ start }, { text, comments }) {
   return comment.startsWith("/**") && !comment.includes("@module") ? comment : "";
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const tree = readLibrary();
   reportFindings("documentation", tree.size, checkDocumented(tree), "packages");
 }

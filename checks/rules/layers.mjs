@@ -11,7 +11,7 @@
  * @module
  */
 import { join, posix } from "node:path";
-import { reportFindings, runsAs } from "../gate/report.mjs";
+import { reportFindings } from "../gate/report.mjs";
 import { importsOf, isTest, readTree, root } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
@@ -381,7 +381,7 @@ function partSizes(tree) {
   return sizes.join(", ");
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   let files = 0;
   /** @type {Finding[]} */
   const findings = [];

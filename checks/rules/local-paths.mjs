@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { reportFindings, runsAs } from "../gate/report.mjs";
+import { reportFindings } from "../gate/report.mjs";
 import { root } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
@@ -42,7 +42,7 @@ export function checkLockFile(file, text) {
  * @returns {Finding[]}
  */
 export function checkMachinePaths(tree, here) {
-  const own = here.map((path) => path.replaceAll(/[\\^$.*+?()[\]{}|]/gu, "\\$&"));
+  const own = here.map((path) => RegExp.escape(path));
   const path = new RegExp(
     `(?<![\\w.~/-])(?:/home/\\w+|/Users/\\w+|/root|[A-Z]:\\\\+Users${own.map((p) => `|${p}`).join("")})(?:[/\\\\])`,
     "u",
@@ -79,7 +79,7 @@ function readRepository() {
   return tree;
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const tree = readRepository();
   const locks = [...tree.keys()].filter((file) => file.endsWith("package-lock.json"));
   // Skip `/` and top-level folders such as the temporary folder, which exist on every machine.

@@ -7,7 +7,6 @@
  */
 import { readFileSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseSync, visitorKeys } from "oxc-parser";
 
 /**
@@ -20,7 +19,7 @@ import { parseSync, visitorKeys } from "oxc-parser";
  * @typedef {any} Node A node of the syntax tree.
  */
 
-export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+export const root = dirname(dirname(import.meta.dirname));
 
 /**
  * Reads the sources of the package `hearsay`, with paths relative to `packages/`.

@@ -11,7 +11,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { PATIENCE_MS } from "../../scripts/gate.mjs";
-import { reportFindings, runsAs } from "../gate/report.mjs";
+import { reportFindings } from "../gate/report.mjs";
 import { isTest, root, visit } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
@@ -138,7 +138,7 @@ function sourcesIn(folder) {
   });
 }
 
-if (runsAs(import.meta.url)) {
+if (import.meta.main) {
   const files = FOLDERS.flatMap(sourcesIn).filter(isExamined);
   const tree = new Map(files.map((file) => [file, readFileSync(join(root, file), "utf8")]));
   reportFindings("waits", files.length, checkWaits(tree));

@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pack } from "../packages.mjs";
 import { describe, run } from "../../gate/programs.mjs";
-import { Assertions, runsAs } from "../../gate/report.mjs";
+import { Assertions } from "../../gate/report.mjs";
 import { slugOf } from "../../rules/slugs.mjs";
 import { root } from "../../rules/sources.mjs";
 
@@ -265,4 +265,4 @@ function hearsay(bin, ...args) {
   return run(join(bin, "hearsay"), args, { cwd: tmpdir(), timeoutMs: 2 * minute });
 }
 
-if (runsAs(import.meta.url)) await main();
+if (import.meta.main) await main();

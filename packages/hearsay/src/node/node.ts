@@ -315,9 +315,9 @@ export class HearsayNode<Metadata = unknown> {
    * @internal Counts an adapter's wait as a pending call, until the returned function is called.
    */
   addPendingCall(): () => void {
-    let end!: () => void;
-    void this.#life.calls.run(() => new Promise<void>((resolve) => (end = resolve)));
-    return end;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    void this.#life.calls.run(() => promise);
+    return resolve;
   }
 
   /**

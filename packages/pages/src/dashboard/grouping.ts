@@ -41,13 +41,9 @@ export function groupingTags(members: readonly MemberJson[]): string[] {
 }
 
 export function groupBy(members: readonly MemberJson[], tag: string): Group[] {
-  const groups = new Map<string | undefined, MemberJson[]>();
-  for (const member of members) {
-    const value = Object.hasOwn(member.tags, tag) ? member.tags[tag] : undefined;
-    const group = groups.get(value);
-    if (group === undefined) groups.set(value, [member]);
-    else group.push(member);
-  }
+  const groups = Map.groupBy(members, ({ tags }) =>
+    Object.hasOwn(tags, tag) ? tags[tag] : undefined,
+  );
   return [...groups]
     .map(([value, some]) => ({ value, members: some }))
     .toSorted(({ value: a }, { value: b }) => {

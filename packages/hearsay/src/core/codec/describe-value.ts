@@ -34,30 +34,16 @@ export interface Description {
   readonly [name: string]: DescribedValue;
 }
 
-export function hexOf(bytes: Uint8Array): string {
-  const parts: string[] = [];
-  // Build the string from character codes, because concatenation would create a rope with a node
-  // for each digit.
-  for (let at = 0; at < bytes.length; at += HEX_STEP) {
-    const codes: number[] = [];
-    for (const byte of bytes.subarray(at, at + HEX_STEP)) {
-      codes.push(HEX_CODES[byte >> 4] as number, HEX_CODES[byte & 0x0f] as number);
-    }
-    parts.push(String.fromCharCode(...codes));
-  }
-  return parts.join("");
-}
-
 /** Describes bytes as hex, and also as a string if they are all printable ASCII. */
 export function describeBytes(bytes: Uint8Array): Description {
-  const $hex = hexOf(bytes);
+  const $hex = bytes.toHex();
   const isPrintable = bytes.length > 0 && bytes.every((byte) => byte >= 0x20 && byte < 0x7f);
   return isPrintable ? { $hex, utf8: decodeUtf8(bytes) } : { $hex };
 }
 
 /** Describes the bytes of an IP address. IPv6 addresses are written without `::` compression. */
 export function describeAddress(bytes: Uint8Array): Description {
-  const $hex = hexOf(bytes);
+  const $hex = bytes.toHex();
   if (bytes.length === 4) return { $hex, ip: bytes.join(".") };
   if (bytes.length !== 16) return { $hex };
   const groups = Array.from({ length: 8 }, (_, i) => {
@@ -71,7 +57,7 @@ export function describeText(bytes: Uint8Array): string | Description {
   try {
     return decodeUtf8(bytes);
   } catch (error) {
-    if (error instanceof DecodeError) return { $hex: hexOf(bytes) };
+    if (error instanceof DecodeError) return { $hex: bytes.toHex() };
     throw error;
   }
 }
@@ -102,17 +88,6 @@ export function describeUnknown(reader: Reader, depth = 0): DescribedValue {
   if ((head & 0xf0) === 0x80 || head === 0xde || head === 0xdf) return describeMap(reader, depth);
   return describeScalar(reader, head);
 }
-
-/**
- * The number of bytes converted at a time. It is small enough to pass them as arguments without a
- * stack overflow.
- */
-const HEX_STEP = 4096;
-
-/** The codes of the characters 0 to 9 and a to f. */
-const HEX_CODES: readonly number[] = /* @__PURE__ */ Array.from("0123456789abcdef", (digit) => {
-  return digit.charCodeAt(0);
-});
 
 function describeMap(reader: Reader, depth: number): Description {
   const entries: [string, DescribedValue][] = [];
@@ -162,7 +137,7 @@ function describeScalar(reader: Reader, head: number): DescribedValue {
 
 function describeExtension(reader: Reader, length: number): Description {
   const type = (reader.uint8() << 24) >> 24;
-  return { $ext: type, $hex: hexOf(reader.view(length)) };
+  return { $ext: type, $hex: reader.view(length).toHex() };
 }
 
 /** JSON cannot represent `NaN` and the infinities, so they become strings. */

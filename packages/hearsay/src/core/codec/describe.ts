@@ -16,7 +16,7 @@ import type { AeadKey } from "./aead.ts";
 import { CRC_BYTES, crc32 } from "./crc32.ts";
 import { describeMessage, describeStreamMessage } from "./describe-message.ts";
 import type { TagsOf } from "./describe-message.ts";
-import { describeText, hexOf } from "./describe-value.ts";
+import { describeText } from "./describe-value.ts";
 import type { Description } from "./describe-value.ts";
 import { NO_BYTES } from "./field.ts";
 import { labelBytes } from "./label.ts";
@@ -89,7 +89,7 @@ function describeLabelled(
   const label = bytes.subarray(2, 2 + length);
   const isOurs = label.length === ours.length && label.every((byte, i) => byte === ours[i]);
   if (options.label !== undefined && !isOurs) {
-    throw new DecodeError("wrongLabel", `the label of another cluster, ${hexOf(label)} in hex`);
+    throw new DecodeError("wrongLabel", `the label of another cluster, ${label.toHex()} in hex`);
   }
   const inner = describeInner(bytes.subarray(2 + length), label, options);
   return { type: "label", typeByte: TYPE_BYTE.label, label: describeText(label), inner };
@@ -172,10 +172,10 @@ function open(payload: Uint8Array, keys: readonly DescribeKey[], aad: Uint8Array
       if (plain.length === 0) throw new DecodeError("empty", "empty encrypted payload");
       return {
         encryptionVersion: payload[0] as number,
-        nonce: hexOf(payload.subarray(1, 1 + NONCE_BYTES)),
+        nonce: payload.subarray(1, 1 + NONCE_BYTES).toHex(),
         keyUsed: base64,
-        aad: hexOf(aad),
-        plaintextHex: hexOf(plain),
+        aad: aad.toHex(),
+        plaintextHex: plain.toHex(),
         plain,
       };
     } catch (error) {
@@ -195,7 +195,7 @@ function describeChecked(bytes: Uint8Array, tagsOf: TagsOf | undefined): Descrip
   if (bytes.length < CRC_BYTES) throw new DecodeError("truncated", "truncated checksum");
   if (bytes.length === CRC_BYTES) throw new DecodeError("empty", "no payload after the checksum");
   const packet = bytes.subarray(CRC_BYTES);
-  const claimed = hexOf(bytes.subarray(1, CRC_BYTES));
+  const claimed = bytes.subarray(1, CRC_BYTES).toHex();
   const actual = crc32(packet).toString(16).padStart(8, "0");
   if (claimed !== actual) {
     throw new DecodeError(

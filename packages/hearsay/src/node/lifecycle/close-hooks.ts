@@ -132,8 +132,7 @@ export class CloseHooks {
 
   #end(hook: CloseHook): Work {
     const { name, end } = hook;
-    let finish = noop;
-    const ended = new Promise<void>((resolve) => (finish = resolve));
+    const { promise: ended, resolve: finish } = Promise.withResolvers<void>();
     const work = { name: `part ${JSON.stringify(name)}`, ended, giveUp: noop };
     const run = async (): Promise<void> => {
       try {

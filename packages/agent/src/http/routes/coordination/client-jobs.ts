@@ -63,8 +63,7 @@ export class ClientJobs {
     // iteration has used up its time.
     if (isTurnOver()) await nextTurn();
     if (client.feed.isClosed) return;
-    let end = (): void => {};
-    const ended = new Promise<void>((resolve) => (end = resolve));
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     const job = this.#node.single(
       name,
       async (run) => {

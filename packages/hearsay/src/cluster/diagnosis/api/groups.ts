@@ -10,12 +10,7 @@ const known = /* @__PURE__ */ new WeakMap<ReportedMember, string[]>();
 
 /** Groups items by key. The groups are in the order in which their keys first appear. */
 export function groupBy<T>(all: readonly T[], keyOf: (one: T) => unknown): [T, ...T[]][] {
-  const groups = new Map<unknown, [T, ...T[]]>();
-  for (const one of all) {
-    const key = keyOf(one);
-    if (!groups.get(key)?.push(one)) groups.set(key, [one]);
-  }
-  return [...groups.values()];
+  return [...Map.groupBy(all, (one) => keyOf(one)).values()] as [T, ...T[]][];
 }
 
 export function isLive({ state }: ReportedMember): boolean {

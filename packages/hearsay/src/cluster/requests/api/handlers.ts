@@ -23,7 +23,6 @@ import { MAX_HANDLER_BYTES, UPDATE_REQUESTS } from "../protocol/index.ts";
 import type { RequestReceived, RequestsCommand } from "../protocol/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
-import { noop } from "../../../runtime/noop.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "../../../runtime/options/request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
@@ -178,8 +177,7 @@ export class Handlers {
 
   #asWork(handling: number, running: RunningRequest): Work {
     const name = `handler ${JSON.stringify(running.handler)}`;
-    let end = noop;
-    const ended = new Promise<void>((resolve) => void (end = resolve));
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     const giveUp = (): void => {
       if (!this.#running.has(handling)) return;
       this.#refuse(handling, "ERR_UNANSWERED", `the node closed before its ${name} ended`, true);

@@ -74,6 +74,6 @@ export class LostStatements {
       if (group.count > 0) (backends === undefined ? unproven : stalled).add(lane);
     }
     this.#groups = this.#groups.filter(({ count }) => count > 0);
-    return new Set([...stalled].filter((lane) => !unproven.has(lane)));
+    return stalled.difference(unproven);
   }
 }

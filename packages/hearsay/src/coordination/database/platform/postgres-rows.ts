@@ -185,8 +185,7 @@ function whole(amount: number | undefined): string {
 }
 
 function base64(value: Uint8Array | undefined): string {
-  if (value === undefined) return "";
-  return `=${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString("base64")}`;
+  return value === undefined ? "" : `=${value.toBase64()}`;
 }
 
 /** A hash cannot collide with a short key, because no escaped key starts with `%#`. */

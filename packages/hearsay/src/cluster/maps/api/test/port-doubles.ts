@@ -26,7 +26,7 @@ export function outcomeReader(promise: Promise<unknown> | undefined): () => unkn
 
 /** Makes the next call of a spy wait. The returned function resolves the call. */
 export function holdNextCall(spy: Mock<Method>): (value?: unknown) => void {
-  let release: (value?: unknown) => void;
-  spy.mockReturnValueOnce(new Promise((resolve) => (release = resolve)));
-  return (value) => release(value);
+  const { promise, resolve } = Promise.withResolvers<unknown>();
+  spy.mockReturnValueOnce(promise);
+  return resolve;
 }
