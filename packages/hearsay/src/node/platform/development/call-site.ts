@@ -74,7 +74,7 @@ function stackOf(callee: Function): readonly NodeJS.CallSite[] {
     const holder: { stack?: unknown } = {};
     Error.captureStackTrace(holder, callee);
     const { stack } = holder;
-    // Bun's call sites lack some of the methods that this module needs.
+    // The call sites of Bun and Deno lack some of the methods that this module needs.
     return Array.isArray(stack) && typeof stack[0]?.getScriptHash === "function" ? stack : [];
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
