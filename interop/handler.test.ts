@@ -5,8 +5,10 @@ import type { RequestListener, Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createHandler, observeMetrics, registerMetrics } from "@hearsay/agent/handler";
 import * as otel from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
-import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
+import { TracerProvider } from "@opentelemetry/sdk-trace";
 import { type } from "arktype";
 import express from "express";
 import Fastify from "fastify";
@@ -209,7 +211,9 @@ describe("instruments", () => {
   });
 
   test("a trace goes on across a request, and no further", async () => {
-    new NodeTracerProvider().register();
+    otel.trace.setGlobalTracerProvider(new TracerProvider());
+    otel.context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+    otel.propagation.setGlobalPropagator(new W3CTraceContextPropagator());
     const a = await running({ tracing: otel });
     const b = await running({ tracing: otel, seeds: [a.address] });
     a.handle("trace", async () => {

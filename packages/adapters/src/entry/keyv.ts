@@ -35,7 +35,7 @@ export type { DurableStoreOptions, SharedStoreOptions } from "../stores/store-op
  */
 export class HearsayKeyvStore {
   /** The namespace of the keys, which Keyv sets. */
-  namespace: string | undefined = undefined;
+  namespace?: string;
   /** Asks Keyv 6 to pass expiry times instead of times to live. */
   readonly capabilities: any = { expires: true };
   readonly #open: OpenStore;

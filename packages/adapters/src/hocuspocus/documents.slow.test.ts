@@ -211,14 +211,18 @@ test("reading the storage again does not double a template", async () => {
 });
 
 test("a hook that throws reaches Hocuspocus and ends the turn, and a failed load holds nothing", async () => {
-  vi.spyOn(console, "error").mockImplementation(() => {});
+  const logged = vi.spyOn(console, "error").mockImplementation(() => {});
   vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   await withEditors(async ({ editors: [a, b, c], storage, cluster }) => {
     await Promise.all([a.open(), b.open()]);
     storage.broken.add("a").add("c");
     await expect(c.open()).rejects.toThrow("the storage is down");
     a.type("a");
-    await expect(a.store()).rejects.toThrow("the storage is down");
+    await a.store();
+    expect(logged).toHaveBeenLastCalledWith(
+      expect.stringContaining("Document stays in memory"),
+      new Error("the storage is down"),
+    );
     cluster.pause("c");
     await b.close();
     expect([storage.text(), storage.stores]).toEqual(["a", ["b opener"]]);

@@ -25,7 +25,8 @@ test("a broker starts only when it knows the services of a slow one, so an event
   const worker = new ServiceBroker({
     nodeID: "worker",
     transporter: createTransporter(node),
-    middlewares: [slowly as Middleware],
+    // moleculer declares that this hook returns nothing, but it must return a function.
+    middlewares: [slowly as unknown as Middleware],
     logger: false,
   });
   const news = (ctx: Context): void => {

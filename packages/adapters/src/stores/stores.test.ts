@@ -64,7 +64,7 @@ test("keyv: namespaces share a node, and are cleared and listed apart", async ()
     ]);
     await nested!.set("ann", 3);
     const listed: unknown[] = [];
-    for await (const entry of other!.iterator!(undefined)) listed.push(entry);
+    for await (const entry of other!.iterator()) listed.push(entry);
     expect(Object.fromEntries(listed as [string, number][])).toEqual({ ann: 1, bob: 2 });
     await other!.clear();
     expect(await users!.hasMany(["ann", "bob"])).toEqual([false, false]);

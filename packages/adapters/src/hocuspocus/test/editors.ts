@@ -51,7 +51,7 @@ export class Storage {
         this.loaded.add(document);
         return undefined;
       },
-      onStoreDocument: async ({ document, documentName, context }) => {
+      onStoreDocument: async ({ document, documentName, lastContext }) => {
         if (this.broken.has(instance)) throw new Error("the storage is down");
         const state = Y.encodeStateAsUpdate(document);
         if (this.#busy.has(documentName)) this.overlaps++;
@@ -59,7 +59,7 @@ export class Storage {
         await this.#cluster.sleep(300);
         this.#busy.delete(documentName);
         this.saved.set(documentName, state);
-        this.stores.push(`${instance} ${context.user}`);
+        this.stores.push(`${instance} ${lastContext.user}`);
       },
       afterStoreDocument: async () => void this.afterStores++,
     };
@@ -97,7 +97,8 @@ export class Editor {
 
   edit(change: (text: Y.Text) => void, name = "doc"): void {
     const document = this.document(name);
-    document.transact(() => change(document.getText()), { context: { user: "writer" } });
+    const origin = { source: "connection", connection: { context: { user: "writer" } } };
+    document.transact(() => change(document.getText()), origin);
   }
 
   /** Ends the debounce, if there is one. */
