@@ -17,7 +17,7 @@ import { ownNetwork } from "../../../scripts/own-network.mjs";
 import { describe, each, run } from "../../gate/programs.mjs";
 import { Assertions, reportFigure } from "../../gate/report.mjs";
 import { root } from "../../rules/sources.mjs";
-import { envFor, installLatest, makeProject, nodeFor, SETS } from "./sets.mjs";
+import { installLatest, makeProject, SETS } from "./sets.mjs";
 
 const FOLDER = join(root, "checks/packages/frameworks/programs");
 const PROGRAMS = readdirSync(FOLDER)
@@ -54,7 +54,7 @@ async function runPrograms(set, programs, latest) {
     await each(programs, 2, async (program) => {
       const started = performance.now();
       const options = { cwd: project, timeoutMs: 900_000, env };
-      const [command = "", ...args] = [...ownNetwork(), nodeFor(set), `${program}.mjs`];
+      const [command = "", ...args] = [...ownNetwork(), process.execPath, `${program}.mjs`];
       const outcome = await run(command, args, options);
       const claim = `${program} with the ${set} versions${latest ? " at their latest releases" : ""}`;
       process.stdout.write(`${claim}: ${Math.round((performance.now() - started) / 1000)} s\n`);
@@ -82,7 +82,7 @@ function printVersions(set, folder) {
  * @param {string} folder
  */
 async function reportNewMajors(folder) {
-  const options = { cwd: folder, env: envFor("newest"), timeoutMs: 600_000 };
+  const options = { cwd: folder, timeoutMs: 600_000 };
   const outcome = await run("npm", ["outdated", "--json"], options);
   const { error, ...outdated } = JSON.parse(outcome.stdout);
   assertions.that(error === undefined, "npm lists the new major versions", describe(outcome));

@@ -14,14 +14,14 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { join } from "node:path";
 import { describe, run } from "../../gate/programs.mjs";
 import { root } from "../../rules/sources.mjs";
 
 export const SETS = ["oldest", "common", "newest"];
 
-const CACHE = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "hearsay");
-const INSTALLED = join(CACHE, "frameworks");
+const CACHE = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
+const INSTALLED = join(CACHE, "hearsay/frameworks");
 const SOURCES = join(root, "checks/packages/frameworks/sets");
 
 /**
@@ -65,7 +65,7 @@ export async function installLatest(set) {
   const folder = makeDraft(set);
   try {
     writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
-    await npm(["install", "--prefer-online"], folder, envFor(set));
+    await npm(["install", "--prefer-online"], folder);
     return folder;
   } catch (error) {
     rmSync(folder, { recursive: true, force: true });
@@ -79,9 +79,9 @@ function makeDraft(set) {
   return mkdtempSync(join(INSTALLED, `${set}-draft-`));
 }
 
-/** @type {(command: readonly string[], cwd: string, env?: NodeJS.ProcessEnv) => Promise<void>} */
-async function npm(command, cwd, env = process.env) {
-  const outcome = await run("npm", [...command, ...NPM_FLAGS], { cwd, env, timeoutMs: 600_000 });
+/** @type {(command: readonly string[], cwd: string) => Promise<void>} */
+async function npm(command, cwd) {
+  const outcome = await run("npm", [...command, ...NPM_FLAGS], { cwd, timeoutMs: 600_000 });
   if (outcome.code !== 0)
     throw new Error(`npm ${command[0]} failed in ${cwd}: ${describe(outcome)}`);
 }
@@ -107,27 +107,3 @@ export async function makeProject(set, folder, installed) {
 }
 
 const PACKAGES = { hearsay: "packages/hearsay", "@hearsay/adapters": "packages/adapters" };
-
-/**
- * Returns the Node.js executable for a set. The newest frameworks need Node 22 or later, so
- * `.ci/run` installs Node 24 for them.
- * @param {string} set
- * @returns {string}
- */
-export function nodeFor(set) {
-  if (set !== "newest" || Number.parseInt(process.versions.node, 10) >= 22) return process.execPath;
-  const runtimes = process.env["HEARSAY_RUNTIMES"] ?? join(CACHE, "runtimes");
-  const node = join(runtimes, "nodejs-24.16.0/bin/node");
-  if (existsSync(node)) return node;
-  throw new Error(`the set "newest" needs Node 22 or later, and ${node} is missing: run .ci/run`);
-}
-
-/**
- * Returns an environment in which npm runs on the set's Node.js. This matters because npm skips
- * releases whose `engines` field excludes the Node.js version that runs npm.
- * @param {string} set
- * @returns {NodeJS.ProcessEnv}
- */
-export function envFor(set) {
-  return { ...process.env, PATH: `${dirname(nodeFor(set))}${delimiter}${process.env["PATH"]}` };
-}

@@ -4,7 +4,6 @@
  * 22 (docs/protocols/exits.md).
  * @module
  */
-import { nodeFor } from "../frameworks/sets.mjs";
 import { describe } from "../../gate/programs.mjs";
 import { IN_A_POD, writeCarelessTests } from "./careless-tests.mjs";
 import { IMPORTED } from "./meeting.mjs";
@@ -30,15 +29,14 @@ test("two members meet", async () => { expect(await meet()).toBe("hello"); });
     'import { expect, test, vi } from "vitest";\nimport { createNode, sharedNode } from "hearsay";';
   writeCarelessTests(project, "mjs", imports, "vi");
   for (const pool of ["forks", "threads", "vmThreads"]) {
-    const node = pool === "forks" ? process.execPath : nodeFor("newest");
-    const [, ...args] = project.tool(
+    const command = project.tool(
       "vitest/vitest.mjs",
       "run",
       "careless",
       `--pool=${pool}`,
       "--maxWorkers=1",
     );
-    const outcome = await project.run([...IN_A_POD, node, ...args]);
+    const outcome = await project.run([...IN_A_POD, ...command]);
     const complains = /HearsayWarning|prevents/u.test(outcome.stdout + outcome.stderr);
     const claim = `vitest's pool ${pool} keeps careless test files apart, and exits`;
     assertions.that(outcome.code === 0 && !complains, claim, describe(outcome));
