@@ -29,9 +29,9 @@ async function start(nodeID: string, namespace = ""): Promise<ServiceBroker> {
       fails: () => {
         throw new Error("no");
       },
-      length: async ({ params }: Context<Readable>) => {
+      length: async ({ stream }: Context) => {
         let size = 0;
-        for await (const chunk of params) size += (chunk as Buffer).length;
+        for await (const chunk of stream as Readable) size += (chunk as Buffer).length;
         return size;
       },
     },
@@ -62,7 +62,7 @@ test("a call reaches each broker, with its answer, its error and its stream", as
   expect(answers).toEqual(["one greets Zoë", "two greets Zoë", "three greets Zoë"]);
   await expect(one.call("greeter.fails", {}, { nodeID: "two" })).rejects.toThrow("no");
   const stream = Readable.from([Buffer.alloc(100_000), Buffer.alloc(200_000)]);
-  const size = await one.call("greeter.length", stream, { nodeID: "three" });
+  const size = await one.call("greeter.length", {}, { nodeID: "three", stream });
   expect(size).toBe(300_000);
 });
 

@@ -65,7 +65,7 @@ async function start(nodeID: string): Promise<ServiceBroker> {
     name: nodeID,
     actions: {
       ping: () => true,
-      upload: (ctx: Context<Readable>) => readSlowly(ctx.params, () => ctx.call("one.ping")),
+      upload: (ctx: Context) => readSlowly(ctx.stream as Readable, () => ctx.call("one.ping")),
       download: ({ params }: Context<{ bytes: number }>) => source(params.bytes),
       async refuse(ctx: Context) {
         // Meanwhile the source has begun to wait.
@@ -95,7 +95,7 @@ afterAll(async () => {
 
 test("a large stream reaches a slow action, and its source is never 3 MiB ahead", async () => {
   const bytes = sized(6, 1024) * MIB;
-  expect(await one.call("two.upload", source(bytes))).toBe(bytes);
+  expect(await one.call("two.upload", {}, { stream: source(bytes) })).toBe(bytes);
   expect(counts.mostAhead).toBeLessThan(3 * MIB);
 });
 
@@ -109,20 +109,21 @@ test("a large answer reaches a slow caller, and its source is never 3 MiB ahead"
 test("a stream of one large chunk arrives, at night one beyond the backlog of a channel", async () => {
   const bytes = sized(3, 72) * MIB;
   const stream = Readable.from([Buffer.alloc(bytes)], { objectMode: false });
-  expect(await one.call("two.upload", stream)).toBe(bytes);
+  expect(await one.call("two.upload", {}, { stream })).toBe(bytes);
 });
 
 test("the source of an action that fails is read to its end, and the receiver keeps nothing of it", async () => {
   const stream = source(4 * MIB);
   const ended = once(stream, "end");
-  await expect(one.call("two.refuse", stream)).rejects.toThrow("no");
+  await expect(one.call("two.refuse", {}, { stream })).rejects.toThrow("no");
   await ended;
   const { pendingReqStreams } = two.transit as unknown as { pendingReqStreams: Set<unknown> };
   await expect.poll(() => pendingReqStreams.size).toBe(0);
 });
 
 test("a stream that is not read stops its source and no call, and fails when its receiver ends", async () => {
-  const failed = one.call("two.ignore", source(64 * MIB)).catch((error: unknown) => error);
+  const stream = source(64 * MIB);
+  const failed = one.call("two.ignore", {}, { stream }).catch((error: unknown) => error);
   for (let i = 0; i < 100; i++) {
     expect(await one.call("two.ping")).toBe(true);
     await nextTurn();
