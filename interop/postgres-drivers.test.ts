@@ -18,7 +18,6 @@ const page = readFileSync(new URL("../docs/postgres.md", import.meta.url), "utf8
 /** The generated client needs no engine, but Prisma's command downloads each one that it is not given. */
 const OFFLINE = {
   CHECKPOINT_DISABLE: "1",
-  PRISMA_QUERY_ENGINE_LIBRARY: "/bin/false",
   PRISMA_SCHEMA_ENGINE_BINARY: "/bin/false",
 };
 

@@ -1,5 +1,5 @@
 /**
- * Promise: Nitro's `storage` option mounts the driver by its name, and a rolling deployment loses
+ * Promise: Nitro's configuration mounts the driver by its name, and a rolling deployment loses
  * no item and no request. The instances run a copy of a real build, which contains only the files
  * that Nitro has traced.
  * @module
@@ -15,12 +15,22 @@ import { ENV, FOLDER, startServer } from "./support/servers.mjs";
 const name = { common: "nitropack", newest: "nitro" }[process.env.SET];
 if (name === undefined) process.exit(0);
 
-const IMPORTS = `import { eventHandler } from "h3";\nimport { useStorage } from "${name}/runtime";\n`;
+const { imports, mounts } = {
+  nitropack: {
+    imports: `import { eventHandler } from "h3";\nimport { useStorage } from "nitropack/runtime";\n`,
+    mounts: "storage: shared, devStorage: local",
+  },
+  nitro: {
+    imports: `import { defineHandler as eventHandler } from "nitro";\nimport { useKV as useStorage } from "nitro/kv";\n`,
+    mounts: `serverDir: ".", kv: shared, $development: { kv: local }, $prerender: { kv: local }`,
+  },
+}[name];
 const FILES = {
-  "nitro.config.mjs": `export default {
+  "nitro.config.mjs": `const shared = { prices: { driver: "@hearsay/adapters/unstorage", name: "prices", ttl: 3600 } };
+const local = process.env.FORGETFUL ? {} : { prices: { driver: "memory" } };
+export default {
   compatibilityDate: "2025-01-01",
-  storage: { prices: { driver: "@hearsay/adapters/unstorage", name: "prices", ttl: 3600 } },
-  devStorage: process.env.FORGETFUL ? {} : { prices: { driver: "memory" } },
+  ${mounts},
   prerender: { routes: ["/about"] },
 };`,
   "routes/about.js": `export default eventHandler(async () => String(await useStorage("prices").hasItem("tea")));`,
@@ -43,10 +53,10 @@ export default () => {
 const application = join(import.meta.dirname, "nitro-application");
 for (const [file, text] of Object.entries(FILES)) {
   mkdirSync(dirname(join(application, file)), { recursive: true });
-  writeFileSync(join(application, file), file.includes("/") ? IMPORTS + text : text);
+  writeFileSync(join(application, file), file.includes("/") ? imports + text : text);
 }
-// Without `devStorage`, Nitro itself imports the driver during the build, so Nitro and the driver
-// must be in the same node_modules folder.
+// Without the local mount, Nitro itself imports the driver during the build, so Nitro and the
+// driver must be in the same node_modules folder.
 const installed = join(import.meta.dirname, "node_modules", name);
 cpSync(join(import.meta.dirname, "../node_modules", name), installed, { recursive: true });
 const { bin } = JSON.parse(readFileSync(join(installed, "package.json"), "utf8"));
@@ -63,7 +73,7 @@ const build = (more) => {
     stdio: "pipe",
   });
 };
-assert.throws(() => build({ FORGETFUL: "1" }), /to the option devStorage/u);
+assert.throws(() => build({ FORGETFUL: "1" }), /Nitro has loaded the driver during a build/u);
 build();
 cpSync(join(application, ".output"), join(FOLDER, "output"), {
   recursive: true,

@@ -147,16 +147,15 @@ export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}):
 
 const NITRO_BUILDER = /node_modules[\\/]nitro[\w-]*[\\/]dist[\\/](?!runtime)/u;
 
-/** A mount in the option `storage` of Nitro. */
+/** A mount in the option `kv` of Nitro 3, or `storage` of Nitro 2. */
 export interface NitroMount extends DriverOptions {
   /** The name by which Nitro has imported this module. */
   readonly driver?: string;
 }
 
 /**
- * Creates the driver for a mount in the option `storage` of Nitro or Nuxt, using the default node.
- * @throws HearsayError `ERR_OPTION`, also during a build if the option `devStorage` does not
- * replace the mount
+ * Creates the driver for a mount of Nitro or Nuxt, using the default node.
+ * @throws HearsayError `ERR_OPTION`, also during a build that does not replace the mount
  */
 export default function createNitroDriver({
   driver: _driver,
@@ -167,7 +166,7 @@ export default function createNitroDriver({
   if (NITRO_BUILDER.test(new Error("caller").stack ?? "")) {
     const message =
       "Nitro has loaded the driver during a build, where its node would keep the build from ending: " +
-      'add the same mount with { driver: "memory" } to the option devStorage';
+      'add the same mount with { driver: "memory" } to the option $prerender.kv (devStorage in Nitro 2)';
     throw new HearsayError("ERR_OPTION", message);
   }
   expectFrameworkDrain("Nitro");
