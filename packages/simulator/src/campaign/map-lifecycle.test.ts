@@ -57,6 +57,8 @@ const JOINT_IMPORT = 498;
 const SPARE_TAKEN_OVER = [5_100_293, 5_100_541, 5_100_803, 5_100_807, 5_100_832];
 /** With this seed, a new replica meets a closing replica that has missed the latest write. */
 const CLOSING_SOURCE = 5_310_356;
+/** With this seed, two comparisons of one pair begin together on a slow line. */
+const CROSSING_REPAIRS = 5_310_231;
 
 test.each(
   seeds(24, 1000, [
@@ -69,6 +71,7 @@ test.each(
     JOINT_IMPORT,
     ...SPARE_TAKEN_OVER,
     CLOSING_SOURCE,
+    CROSSING_REPAIRS,
   ]),
 )("the history of seed %i keeps all guarantees", (seed) => {
   return expectGuarantees(planLifecycle(seed));

@@ -188,3 +188,24 @@ test("a source answers no second comparison of a peer, until that peer is silent
   scene.now += 1500;
   expect(isAnswered()).toBe(true);
 });
+
+test("of two concurrent comparisons, both sides keep the first pipeline, whatever the ids", () => {
+  const scene = new Scene();
+  const source = scene.node("source");
+  for (let key = 0; key < 600; key++) scene.write(source, `key ${key}`, 1000);
+  for (let i = 0; i < 8; i++) {
+    const copy = scene.node(`copy ${i}`);
+    const winner = new Connection(scene, source, copy);
+    const loser = new Connection(scene, source, copy);
+    for (const connection of [winner, loser]) connection.deliver(1);
+    // The loser delivers the first rows, in a message that is no part of a pipeline.
+    const turn = { ...scene.turn, maxRows: MAX_ROWS, step: 1 };
+    loser.queues[1].push(source.comparison.answer(loser.queues[0].shift()!, turn)!);
+    loser.deliver(1);
+    winner.deliver(0);
+    const next = loser.queues[0].shift()!;
+    expect(source.comparison.answerOrdered(next, { ...turn, step: 3 }, 2)).toBeUndefined();
+    winner.run();
+    expect(copy.store.size).toBe(600);
+  }
+});
