@@ -30,6 +30,8 @@ const MAX_NEIGHBOUR_QUEUE_BYTES = 4 << 20;
 const SLOW_MS = 1.5 * RESPONSE_MS;
 /** A transfer on a full line stalls for up to this long, while TCP repeats a lost packet. */
 const STALL_MS = 4 * RESPONSE_MS;
+/** A line that has been full is taken for slow for this long. */
+const REMEMBERED_MS = 30 * RESPONSE_MS;
 
 export class PacedLink {
   /** Whether the neighbour had stopped reading at the latest `review`. */
@@ -57,6 +59,8 @@ export class PacedLink {
   private arrivingSince: Instant = NEVER;
   private sendsSlowlyUntil = 0 as Instant;
   private receivesSlowlyUntil = 0 as Instant;
+  /** The latest time at which either end has reported the link as slow or paused. */
+  private reportedSlowAt = -Infinity;
 
   constructor(peer: PeerId) {
     this.#peer = peer;
@@ -96,6 +100,11 @@ export class PacedLink {
   /** Whether a transfer in either direction is filling a slow line. */
   isSlow(context: RelayContext): boolean {
     return this.#sendsSlowly(context.now) || this.receivesSlowly(context);
+  }
+
+  /** Whether the next transfer will probably be slow, because a recent one was. */
+  hasBeenSlow(now: Instant): boolean {
+    return this.meter.slowBytesPerMs > 0 || now - this.reportedSlowAt < REMEMBERED_MS;
   }
 
   /** Whether a transfer is slow, or may turn out to be slow. */
@@ -166,6 +175,7 @@ export class PacedLink {
     const { now } = context;
     const { meter, theirs: last } = this;
     this.theirs = flow;
+    if (flow.isSlow || flow.isPaused) this.reportedSlowAt = now;
     if (flow.isPaused && last?.isPaused !== true) this.#dropRepairable();
     if (meter.onAcknowledged(flow.acknowledged, now)) {
       this.acknowledgedAt = now;
@@ -213,7 +223,9 @@ export class PacedLink {
       if (next === undefined) return;
       const [message, bytes] = next;
       // The comparison of a single map has its own window, and a second would cost a round trip.
-      const isPaced = message.type === "comparison" && this.ends.size <= 1;
+      // On a slow line, its first flight must wait here, where a pause can still drop it.
+      const isPaced =
+        message.type === "comparison" && this.ends.size <= 1 && !this.hasBeenSlow(now);
       if (isMetered && meter.isFull && !isPaced) return;
       // Announce a long message, because no mark can report on the link while it is in flight.
       if (isMetered && !meter.isAwaiting && bytes > 2 * meter.window.partBytes) this.#mark(context);

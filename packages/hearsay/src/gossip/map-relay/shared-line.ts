@@ -46,8 +46,10 @@ export class SharedLine {
     const { roundTripMs } = link;
     const isFar = (roundTripMs ?? Infinity) > NEAR_MS;
     // After a partition, several new neighbours have the same rows, and no link is measured yet.
-    if (isFar && link.isNew(now) && !link.expectsRows(now)) {
-      if ([...links.values()].some((other) => other.expectsRows(now))) return true;
+    // So have the neighbours whose links resume after a pause.
+    if (((isFar && link.isNew(now)) || link.hasBeenSlow(now)) && !link.expectsRows(now)) {
+      if ([...links.values()].some((other) => !other.isSilent && other.expectsRows(now)))
+        return true;
     }
     if (!this.loaded.some((other) => other !== peer)) return false;
     const isEarly = now - this.loadedAt < FILLING_ROUND_TRIPS * (roundTripMs ?? 0) + RESPONSE_MS;

@@ -36,6 +36,28 @@ test("a full window does not delay the comparison of the only map in flight", ()
   expect(node.compare(node.replica("a", "k")).take("comparison")).toEqual(["a: comparison"]);
 });
 
+test("on a link that has been slow in the last 30 s, a comparison waits where a pause drops it", () => {
+  const copying = (sinceMs: number) => {
+    const node = linked().flow("a", { isSlow: true }).flow("a");
+    for (let ms = 0; ms < sinceMs; ms += 1000) node.run(1000).flow("abc");
+    write(node, 12).clear();
+    return node.compare(node.replica("a", "k"));
+  };
+  expect(copying(30_000).take("comparison")).toEqual(["a: comparison"]);
+  expect(copying(29_000).take("comparison")).toEqual([]);
+  expect(copying(29_000).flow("a").take("comparison")).toEqual(["a: comparison"]);
+  expect(copying(29_000).flow("a", { isPaused: true }).sent("comparison", "a")).toEqual([]);
+});
+
+test("of the links that have been slow, only one at a time is asked for rows", () => {
+  const answers = (isSlow: boolean) => {
+    const node = linked().flow("bc", { isSlow }).flow("bc").run(3000).flow("abc").clear();
+    return node.compare(node.replica("b", "k")).compare(node.replica("c", "k")).take("comparison");
+  };
+  expect(answers(false)).toEqual(["b: comparison", "c: comparison"]);
+  expect(answers(true)).toEqual(["b: comparison"]);
+});
+
 test("a flood uses a link outside the tree only up to a part of the window", () => {
   expect(write(linked(), 8).sent("news", "c")).toHaveLength(3);
   expect(write(linked(), 1, 20_000).take("news")).toEqual(["a: news", "b: news"]);
