@@ -99,7 +99,9 @@ function oneLine(text: string): string {
     .replaceAll(/\s*\n\s*/gu, " ")
     .replace(UNKNOWN, (_, what: string, word: string) => `${what} '${nameIn(word)}'`);
   if (/^unknown (?:command|option) '[^']*'$/u.test(line)) return `${line}; see --help`;
-  if (line.startsWith("too many arguments")) return `${line} Put text with spaces in quotes.`;
+  // Commander lists the arguments after a colon. They are omitted, because they may be secrets.
+  const excess = /^too many arguments[^:]*/u.exec(line)?.[0];
+  if (excess !== undefined) return `${excess}. Put text with spaces in quotes.`;
   return line;
 }
 
