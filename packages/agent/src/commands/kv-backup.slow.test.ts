@@ -337,7 +337,12 @@ it.each([
   ["value: a number", '{"key":"b","value":1e-999}'],
   ["base64", '{"key":"b","base64":"a?"}'],
   ["expiresAt", '{"key":"b","value":1,"expiresAt":"2030-01-01T00:00:00"}'],
-  ["value: the JSON is nested", `{"key":"b","value":${"[".repeat(50_000)}${"]".repeat(50_000)}}`],
+  // `JSON.stringify` needs no stack for nested arrays, but does for objects with integer keys.
+  ["limits.maxValueBytes", `{"key":"b","value":${"[".repeat(50_000)}${"]".repeat(50_000)}}`],
+  [
+    "value: the JSON is nested",
+    `{"key":"b","value":${'{"0":'.repeat(20_000)}1${"}".repeat(20_000)}}`,
+  ],
   [
     "expiresAt: expected a time at most 365 days",
     '{"key":"b","value":1,"expiresAt":"9999-01-01T00:00:00Z"}',
