@@ -215,3 +215,10 @@ describe("a planted fault is found:", () => {
     expect(verdict).toContain("no job runs");
   });
 });
+
+test("a new instance whose seeds are replaced during its wait finds the running ring", async () => {
+  const setup = startSetupOf(6_300_580, [3, 7]);
+  const plan = startPlanOf(setup);
+  expect(plan).toContain("restart n1 n2 n4\nrun 1000ms\nclose n1 n2\nrun 1000ms\nreinstall n1 n2");
+  expect(await runTrial(new AgreementTrial(setup, {}), plan)).not.toHaveProperty("error");
+});

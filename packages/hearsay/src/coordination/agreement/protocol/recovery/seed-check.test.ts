@@ -45,6 +45,10 @@ test.for<RingCase>([
     },
   ],
   [
+    "it lacks the ring's state, and the seeds that it has met are gone",
+    (step) => step.withoutState().cluster.seeds.startWait(step.now),
+  ],
+  [
     "silent seeds block the ring",
     ({ ring }) => (ring.obstacle = { type: "silentSeeds", addresses: [] }),
   ],

@@ -29,12 +29,14 @@ const CALLERS = 3;
  * and the oldest voters call because a ring can lack a leader. Voters that are seeds come last,
  * since they are the nodes that must be found. Without a leader, the other members fill in for
  * missing voters. A node whose bootstrap is blocked by silent seeds
- * or by another member's disk also calls, so that it notices when they return.
+ * or by another member's disk also calls, so that it notices when they return. So does a node that
+ * has no ring yet and whose seeds have gone, because the voters of a running ring call only seeds.
  */
 export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   if (ring.hasLeft || !hasQuorums(ring.rule)) return false;
   if (ring.role.lead !== undefined || ring.obstacle?.type === "silentSeeds") return true;
   if (ring.replicated === undefined && cluster.offlineStates.has(ring.name)) return true;
+  if (ring.replicated === undefined && !ring.isDormant && hasLostSeeds(cluster)) return true;
   const others: ViewMember[] = [];
   const nonVoters: ViewMember[] = [];
   const seeds: ViewMember[] = [];
@@ -50,6 +52,10 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
     if (others.length === CALLERS) break;
   }
   return [...others, ...nonVoters, ...seeds].slice(0, CALLERS).some(({ run }) => run === ring.run);
+}
+
+function hasLostSeeds({ seeds, hasLiveSeed }: NodeFacts["cluster"]): boolean {
+  return seeds.hasAddresses && !seeds.isAlone && !hasLiveSeed;
 }
 
 /**
