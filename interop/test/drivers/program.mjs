@@ -30,6 +30,7 @@ const DRIVERS = {
     const hosts = replica ? url.replace("@", `@${new URL(replica).host},`) : url;
     const sql = (await import("postgres")).default(hosts, {
       max,
+      max_pipeline: 1,
       ...(replica && { target_session_attrs: "primary" }),
     });
     return { sql, transact: (act) => sql.begin(act) };
