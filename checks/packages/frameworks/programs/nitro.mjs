@@ -88,9 +88,9 @@ async function start() {
     const { listen } = Server.prototype;
     Server.prototype.listen = function (_, ...rest) { return listen.call(this, 0, "127.0.0.1", ...rest); };`);
   const server = startServer(["--import", preload, join(FOLDER, "output/server/index.mjs")]);
-  const url = await server.says(/Listening on (http:\S+)/u);
+  const url = await server.says(/Listening on:? (http:\S+)/u);
   const get = async (path) =>
-    (await fetch(url + path, { headers: { connection: "close" } })).text();
+    (await fetch(new URL(path, url), { headers: { connection: "close" } })).text();
   return { ...server, get };
 }
 

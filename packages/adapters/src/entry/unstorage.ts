@@ -11,7 +11,7 @@
  * ```
  * @module
  */
-import { HearsayError } from "hearsay";
+import { HearsayError, sharedNode } from "hearsay";
 import type { ReadyOptions } from "hearsay";
 import { option, optionError, optionTable, viewOfBytes } from "hearsay/internal";
 import type { OptionTable } from "hearsay/internal";
@@ -145,7 +145,9 @@ export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}):
   };
 }
 
-const NITRO_BUILDER = /node_modules[\\/]nitro[\w-]*[\\/]dist[\\/](?!runtime)/u;
+/** The files of Nitro's builder, and the bundle that it runs to prerender routes. */
+const NITRO_BUILDER =
+  /node_modules[\\/]nitro[\w-]*[\\/]dist[\\/](?!runtime)|\.nitro[\\/]prerender[\\/]/u;
 
 /** A mount in the option `kv` of Nitro 3, or `storage` of Nitro 2. */
 export interface NitroMount extends DriverOptions {
@@ -165,12 +167,16 @@ export default function createNitroDriver({
   // only during a build. The driver has no other way to detect that the builder has loaded it.
   if (NITRO_BUILDER.test(new Error("caller").stack ?? "")) {
     const message =
-      "Nitro has loaded the driver during a build, where its node would keep the build from ending: " +
+      "Nitro has loaded the driver during a build, where it must start no node: " +
       'add the same mount with { driver: "memory" } to the option $prerender.kv (devStorage in Nitro 2)';
     throw new HearsayError("ERR_OPTION", message);
   }
   expectFrameworkDrain("Nitro");
-  return createDriver(undefined, options);
+  const driver = createDriver(undefined, options);
+  // Nitro 3 does not call `process.exit()` after its last request, so only the server may keep the
+  // process alive.
+  sharedNode().unref();
+  return driver;
 }
 
 function ttlMsOf(ttl: number): number {
