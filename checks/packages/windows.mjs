@@ -5,6 +5,8 @@
  * It needs a build, Wine, and the path of `node.exe` in `WINDOWS_NODE`. `.ci/run --nightly windows`
  * installs both programs and runs this check. The tarballs are built on Linux, because the compiler
  * and the bundler do not run under Wine 8.
+ *
+ * Node.js 26 does not start under Wine 8.0, the version of Debian 12: V8 fails to reserve memory.
  * @module
  */
 import { spawnSync } from "node:child_process";

@@ -13,6 +13,9 @@ import { Project } from "./project.mjs";
  */
 const COMPILERS = ["5.4.5", "6.0.3", "7.1.2"];
 
+/** The oldest version that can check the declarations of `@types/node` 26. */
+const OLDEST_FOR_NODE = "5.6.3";
+
 /**
  * The module settings that `tsc --init` and the common base configurations use.
  * @type {Readonly<Record<string, object>>}
@@ -54,7 +57,9 @@ node.handle("length", (text: string) => text.length);
  */
 export async function checkTypeScript({ folder, library }, assertions) {
   const project = new Project(folder, assertions);
-  const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`);
+  const compilers = [...COMPILERS, OLDEST_FOR_NODE].map(
+    (version) => `typescript-${version}@npm:typescript@${version}`,
+  );
   if (!(await project.install([library.tarball, "@types/node@26", ...compilers]))) return;
   const imports = entryPoints(library.manifest).map((name, index) => {
     return `import * as entry${index} from "${name}";\n`;
@@ -70,7 +75,7 @@ export async function checkTypeScript({ folder, library }, assertions) {
   );
   const [oldest = ""] = COMPILERS;
   programs.push(
-    { version: oldest, kind: "nodenext", types: NODE, skipLibCheck: false },
+    { version: OLDEST_FOR_NODE, kind: "nodenext", types: NODE, skipLibCheck: false },
     ...kinds.map((kind) => ({ version: oldest, kind, types: NODE, skipLibCheck: true })),
   );
   await each(programs, 2, async ({ version, kind, types, skipLibCheck }) => {
