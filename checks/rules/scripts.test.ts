@@ -43,7 +43,10 @@ function runScript(line: string): { status: number | null; output: string } {
 
 const isWindows = process.platform === "win32";
 
-test.skipIf(isWindows).each(Object.keys(scripts).filter((name) => name !== "clean"))(
+/** Node.js runs the campaigns from the sources, which have no dependencies. */
+const installs = (name: string): boolean => name !== "clean" && !name.startsWith("campaign:");
+
+test.skipIf(isWindows).each(Object.keys(scripts).filter(installs))(
   "in a fresh clone, the script %s starts with an install",
   (name) => {
     const { status, output } = runScript(`${scripts[name]} ${ARGUMENTS[name] ?? ""}`);

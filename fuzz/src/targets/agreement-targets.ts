@@ -22,6 +22,11 @@ const EXTRAS = [
   { type: "dormant", ring: "majority", term: 0, roster: ["a", "b"], wantsReply: true },
   { type: "ticks", ring: "majority", ticks: [TICK], forMs: 9 },
 ];
+/** A story has only one ring, so a bundle takes the place of the first message of its parts' type. */
+const BUNDLES = new Map([
+  ["heartbeats", "heartbeat"],
+  ["answers", "accepted"],
+]);
 const FLOATS: ReadonlySet<string> = new Set(["weight", "settledWeight", "stamp"]);
 
 /**
@@ -62,6 +67,10 @@ const seeds = once(() => {
     if (ring !== "majority") return real;
     real.push(...firstsOf(ring, true).filter(({ type }) => OF_CROWDS.has(type)));
     real.push(...EXTRAS);
+    for (const [type, partType] of BUNDLES) {
+      const part = real.find((one) => one.type === partType);
+      real.push({ type, parts: [part, part] } as Message);
+    }
     return [...real, ...real.flatMap((one) => oddCopies(one))];
   }) as Message[];
   for (const { type } of AGREEMENT_TYPES) {
@@ -83,9 +92,10 @@ const agreement: Target = {
     if (odd === undefined) return;
     const { ring } = odd as { ring?: string };
     const isExtra = EXTRAS.some(({ type }) => type === odd.type);
+    const replaced = isExtra ? "status" : BUNDLES.get(odd.type);
     let isPlaced = false;
     const place = (message: Message): Message => {
-      const fits = isExtra ? message.type === "status" : kindOf(message) === kindOf(odd);
+      const fits = replaced ? message.type === replaced : kindOf(message) === kindOf(odd);
       if (isPlaced || !fits) return message;
       isPlaced = true;
       return odd;

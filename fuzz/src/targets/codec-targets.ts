@@ -78,6 +78,8 @@ const description: Target = {
   reads: "what `hearsay decode` shows of a packet and of a stream",
   shape: "packet",
   seeds: () => [...packetSeeds(), ...STREAM_BOMBS, ...vectors("tcp")],
+  // The buffer of a stream that inflates to 4 MiB doubles to 8 MiB, and allocates 15 MiB on the way.
+  maxBytes: 32 << 20,
   run(input) {
     for (const describe of [describePacket, describeStream]) {
       reasonOf(() => JSON.stringify(describe(input)));

@@ -70,10 +70,19 @@ function followKey(cluster: VirtualCluster, policy: (typeof POLICIES)[number]): 
   const keys = Array.from({ length: 2000 }, (_, i) => `${i}`);
   const key = keys.find((one) => ring.owner(one) === "sick")!;
   const owners = ["sick"];
+  const ownerOf = (): string => {
+    try {
+      return ring.owner(key);
+    } catch (error) {
+      // This node is taking the key over.
+      expect(error).toMatchObject({ code: "ERR_NO_OWNER", received: "handover" });
+      return "n1";
+    }
+  };
   const look = (): void => {
     cluster.setTimeout(look, 100);
     if (ring.view?.halt !== undefined) return;
-    const owner = ring.owner(key);
+    const owner = ownerOf();
     if (owner !== owners.at(-1)) owners.push(owner);
   };
   look();

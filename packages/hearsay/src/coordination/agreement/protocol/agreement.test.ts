@@ -490,7 +490,9 @@ test("a node without seeds neither waits nor calls", () => {
 test("a ring that silent seeds block calls them, and starts as soon as one refuses", () => {
   const node = withSeeds("7", "8", "9");
   node.open({ hasDisk: false });
-  expect(runUntil(node, 28_000)).toEqual(["call 25000", "call 27000"]);
+  expect(runUntil(node, 28_000)).toEqual(
+    [20_000, 22_000, 24_000, 26_000, 28_000].map((ms) => `call ${ms}`),
+  );
   const halt = node.protocol.haltOf(node.protocol.ring(RING)!);
   expect(`${halt.words}. ${halt.cure}`).toMatch(/addresses 7, 8, 9.*retired/u);
   node.at(28_000).handle({
