@@ -28,6 +28,7 @@ const ALLOWED_CODES = {
   loss: CUT_OFF,
   "slow link": CUT_OFF,
   kill: ["ERR_SEPARATED"],
+  "incomplete source": ["ERR_SEPARATED"],
   "no other seed": ["ERR_JOIN"],
   "long search": ["ERR_JOIN", "ERR_TIMEOUT"],
   "unexplained silence": ["ERR_TIMEOUT"],
@@ -75,12 +76,23 @@ function* causesOf(history: GossipHistory, run: Run, { code, atMs }: SeenError):
   for (const { kind, side } of isExposed ? faultsDelaying(history, fromMs, atMs) : []) {
     if (kind !== "no seed" || !isOfClose || side.has(run)) yield kind;
   }
+  if (hasIncompleteSource(history, run, atMs)) yield "incomplete source";
   if (!hasSteadySeed(history, run, fromMs, atMs)) yield "no other seed";
   if (isSearching(history, run, fromMs)) yield "long search";
   if (isAlone && hasUnexplainedSilence(history, run, atMs)) yield "unexplained silence";
   if (isOfClose && isAlone && hasSilentSeed(history, run, atMs)) yield "silent seed";
   if (mayReportClock(history.clockSteps, atMs)) yield "clock step";
   if (!isWithinLimits(history)) yield "exceeded limit";
+}
+
+/** Whether a run can have copied a replica whose earlier report is judged on its own. */
+function hasIncompleteSource({ runs }: GossipHistory, run: Run, atMs: number): boolean {
+  return runs.some(
+    (other) =>
+      other.exitMs >= run.startMs &&
+      other !== run &&
+      other.troubles.some((one) => one.code === "ERR_SEPARATED" && one.atMs < atMs),
+  );
 }
 
 /** Whether another run has written to a map that this run may not have loaded yet. */
