@@ -7,7 +7,7 @@
  * @module
  */
 import { existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from "node:fs";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, run } from "../gate/programs.mjs";
 import { checkExamples, runnableBlocks } from "../packages/examples.mjs";
@@ -56,6 +56,10 @@ export async function writeManual(checkout, folder) {
 export async function checkManual({ name, work }, assertions) {
   await must("tar", ["-xzf", join(baselineFolder, ARCHIVE)], work);
   symlinkSync(modules, join(work, "node_modules"), "junction");
+  // The chat of the release has its own manifest, which names an older pg-boss.
+  const ofChat = join(work, "examples", "chat", "node_modules");
+  mkdirSync(ofChat);
+  symlinkSync(join(modules, "pg-boss-10"), join(ofChat, "pg-boss"), "junction");
   writeFileSync(join(work, "package.json"), '{ "type": "module" }');
   const pages = pagesIn(work);
   await checkTypedExamples(new Map([...pages].filter((page) => isTyped(...page))), assertions);
