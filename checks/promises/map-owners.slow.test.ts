@@ -102,17 +102,3 @@ test("old and new leaders serve each other's calls, and a new policy inherits th
   });
   expect(troubles).not.toContain("ERR_MEMORY_LOST");
 });
-
-test.for([
-  ["old", "a", "b"],
-  ["a", "b", "old"],
-])("bursts of additions from old and new nodes count once if %s leads", async (names) => {
-  const cluster = new VirtualCluster({ seed: 3, makeNode });
-  await cluster.run(async () => {
-    const nodes = await cluster.form(names);
-    const sums: number[] = [];
-    for (const node of [...nodes, ...nodes])
-      sums.push(...(await Promise.all(Array.from({ length: 10 }, () => ids(node).add("id")))));
-    expect(sums).toEqual(Array.from({ length: 60 }, (_, i) => i + 1));
-  });
-});

@@ -153,11 +153,6 @@ export class NodeRequests implements Subsystem {
     return { ...this.#stats };
   }
 
-  /** The maximum size of the encoded value of a request or an answer. */
-  get maxValueBytes(): number {
-    return this.#dependencies.maxValueBytes();
-  }
-
   handle(name: string, handler: RequestHandler): Unsubscribe {
     return this.handlers.add(name, handler);
   }
@@ -470,8 +465,7 @@ function withAttempts(error: unknown, { member, mayHaveRun }: Attempts): unknown
   return new RequestError(error.code, error.message, member, mayHaveRun, undefined, error.received);
 }
 
-export function errorOf(failure: Omit<RequestFailed, "type" | "id">): RequestError {
-  const { code, message, member, mayHaveRun, thrown } = failure;
+function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): RequestError {
   const cause = thrown && Object.assign(new Error(message), { name: thrown.name ?? "Error" });
   if (cause && thrown?.code !== undefined) Object.assign(cause, { code: thrown.code });
   return new RequestError(code, message, member, mayHaveRun, cause);

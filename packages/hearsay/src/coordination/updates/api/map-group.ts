@@ -53,11 +53,6 @@ export class MapGroup {
     return this.rule !== "all";
   }
 
-  /** The leader, if an update can be sent to it now. */
-  get usableLeader(): string | undefined {
-    return this.group.isClosed || this.wake() !== undefined ? undefined : this.group.leader;
-  }
-
   /**
    * Returns the member to which an update should be sent.
    * @param waitMs how long the call may wait

@@ -50,11 +50,7 @@ function setUp() {
   const hosted = methodSpies("changed", "savedChanges");
   const host = { after: clock.after, nextTurn: clock.afterIo, wallMs: clock.now };
   const updates = new MapUpdates(
-    {
-      rings,
-      requests: { ...spies, handlers: methodSpies("addBuiltIn") },
-      stranded: spies,
-    } as never,
+    { rings, requests: spies, stranded: spies } as never,
     host as never,
     hosted as never,
   );

@@ -23,8 +23,6 @@ import { MapGroup } from "./map-group.ts";
 import { leftError, shownName } from "../../../gossip/maps/api/map-reports.ts";
 import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import { ADDITION_REQUESTS, BATCH_ANSWER_BYTES, BatchAnswer, callsOf } from "./served-batches.ts";
-import type { AdditionBatch, OpenCall } from "./served-batches.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
@@ -39,6 +37,11 @@ interface Entry {
   isReleased?: boolean;
   /** The pending call of `whenCurrent`, if there is one. */
   wait?: Readonly<Record<"callback" | "cancel" | "unwatch", (error?: Error) => void>>;
+}
+
+interface OpenCall {
+  resolve(answer: unknown): void;
+  reject(error: Error): void;
 }
 
 export class MapUpdates {
@@ -56,10 +59,6 @@ export class MapUpdates {
     this.#hosted = hosted;
     node.requests.handle(UPDATE_REQUESTS, (value, request) => {
       return this.#serve(value as AskedUpdate, request as CancellableRequest);
-    });
-    node.requests.handlers.addBuiltIn(ADDITION_REQUESTS, (value, request) => {
-      if (value === null) return node.requests.maxValueBytes >= BATCH_ANSWER_BYTES;
-      return this.#serveBatch(value as AdditionBatch, request as CancellableRequest);
     });
     node.rings.watchOpen(UPDATE_REQUESTS, () => this.#readOptions());
     node.rings.groups.watchAsked((ring, rule) => {
@@ -273,51 +272,27 @@ export class MapUpdates {
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
-    if (typeof asked.key !== "string") throw new Error("malformed update request");
-    this.#checkServed(asked.store);
-    return new Promise((resolve, reject) => {
-      this.#call(asked.store, [asked], request, () => ({ resolve, reject }));
-    });
-  }
-
-  #serveBatch(batch: AdditionBatch, request: CancellableRequest): Promise<unknown> {
-    const asked = callsOf(batch);
-    this.#checkServed(batch.store);
-    const answer = new BatchAnswer(asked.length);
-    this.#call(batch.store, asked, request, (position) => answer.callAt(position));
-    return answer.result();
-  }
-
-  /** @throws HandlerRefusal unless this node may take updates of the map */
-  #checkServed(store: string): void {
-    if (typeof store !== "string") throw new Error("malformed update request");
+    const { store, key } = asked;
+    if (typeof store !== "string" || typeof key !== "string")
+      throw new Error("malformed update request");
     const entry = this.#entries.get(store);
     const reason = entry
       ? this.#join(entry).wake()?.words
       : `${this.#node.rings.self} does not hold the map`;
     if (reason !== undefined) throw new HandlerRefusal("ERR_NO_OWNER", reason, false);
-  }
-
-  /** Passes the updates of one request to the state machine. */
-  #call(
-    store: string,
-    updates: readonly AskedUpdate[],
-    request: CancellableRequest,
-    openAt: (position: number) => OpenCall,
-  ): void {
-    const calls = updates.map((asked, position) => {
-      this.#calls.set(++this.#count, openAt(position));
-      return { id: this.#count, from: request.from, asked };
-    });
+    const id = ++this.#count;
     request.onCancel = () => {
-      for (const { id, asked } of calls)
-        if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key: asked.key, id });
+      if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key, id });
     };
-    const time = this.#time;
-    const [call] = calls;
-    if (call !== undefined && calls.length === 1)
-      this.#command({ type: "call", store, call, time });
-    else this.#command({ type: "calls", store, calls, time });
+    return new Promise((resolve, reject) => {
+      this.#calls.set(id, { resolve, reject });
+      this.#command({
+        type: "call",
+        store,
+        call: { id, from: request.from, asked },
+        time: this.#time,
+      });
+    });
   }
 
   #readOptions(): void {

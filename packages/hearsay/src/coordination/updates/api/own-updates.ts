@@ -26,8 +26,6 @@ import type { NodeRequests } from "../../../cluster/requests/api/node-requests.t
 import type { Rings } from "../../rings/api/rings.ts";
 import type { RequestOptions } from "../../../runtime/options/request-options.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { AdditionBatches } from "./addition-batches.ts";
-import type { BatchedAddition } from "./served-batches.ts";
 import type { MapGroup } from "./map-group.ts";
 import { StrandedError } from "./stranded-calls.ts";
 import type { StrandedCalls } from "./stranded-calls.ts";
@@ -37,13 +35,10 @@ import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-option
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
 export interface UpdatingNode {
-  readonly requests: NodeRequests;
+  readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
   readonly rings: Rings;
   readonly stranded: StrandedCalls;
 }
-
-/** Without `usableLeader`, each addition is sent alone. */
-type Replicas = Pick<MapGroup, "rule" | "ownerOf"> & Partial<Pick<MapGroup, "usableLeader">>;
 
 /** Returns the local values of a key, or `undefined` while the map has no store. */
 type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
@@ -69,9 +64,8 @@ function bytesToDecode(base64: string): Uint8Array {
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
-  readonly #replicas: () => Replicas;
+  readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
   readonly #localValues: LocalValues;
-  readonly #additions: AdditionBatches;
   /**
    * The latest update of each key that is in flight on this node. The next update of the key waits
    * for it instead of racing against it. The promise resolves with the leader's values, or with
@@ -82,28 +76,20 @@ export class OwnUpdates implements KeyUpdates {
   constructor(
     store: string,
     node: UpdatingNode,
-    replicas: () => Replicas,
+    replicas: () => Pick<MapGroup, "rule" | "ownerOf">,
     localValues: LocalValues = () => undefined,
   ) {
     this.#localValues = localValues;
     this.#store = store;
     this.#node = node;
     this.#replicas = replicas;
-    this.#additions = new AdditionBatches({
-      store,
-      requests: node.requests,
-      clock: node.rings.clock,
-      route: replicas,
-      sendAlone: ([key, amount, ttlMs], limits) =>
-        this.#ask({ store, key, amount, ttlMs }, limits) as Promise<number>,
-    });
   }
 
   /** Asks the leader to add to the number stored under a key. Resolves with the new number. */
   add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number> {
     const { timeoutMs, signal, ttlMs } = options;
-    const addition: BatchedAddition = ttlMs === undefined ? [key, amount] : [key, amount, ttlMs];
-    return this.#additions.add(addition, { timeoutMs, signal });
+    const addition = { store: this.#store, key, amount, ttlMs };
+    return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
   }
 
   /** Reads the values of a key from the leader. */
@@ -203,7 +189,6 @@ export class OwnUpdates implements KeyUpdates {
     mayStrand = false,
   ): Promise<unknown> {
     const { rings, requests, stranded } = this.#node;
-    this.#additions.flush();
     const endsAt = later(rings.clock.now(), options.timeoutMs);
     for (let limits = options; ;) {
       const { rule } = this.#replicas();

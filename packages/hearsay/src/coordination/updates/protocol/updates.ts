@@ -137,11 +137,9 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
   #onCommand(command: UpdatesCommand, now: Instant, effects: UpperEffects): void {
     const step = this.#begin(command.store, now, effects);
     if (step === undefined) {
-      if (command.type !== "call" && command.type !== "calls") return;
+      if (command.type !== "call") return;
       const reason = `${this.#parts.name} has not joined the ring of this map yet`;
-      for (const { id } of command.type === "call" ? [command.call] : command.calls)
-        effects.notify(refusedUpdate(id, reason));
-      return;
+      return effects.notify(refusedUpdate(command.call.id, reason));
     }
     const { map } = step;
     if ("time" in command)
@@ -149,9 +147,6 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
     switch (command.type) {
       case "call":
         addCall(step, command.call);
-        break;
-      case "calls":
-        for (const call of command.calls) addCall(step, call);
         break;
       case "cancel":
         map.turns.cancel(command.key, command.id);
