@@ -19,11 +19,6 @@ const hearsay = (create) => async (scene) => ({
 const gossipsub =
   (policy) =>
   async ({ count, ports, onMessage }) => {
-    if (Number.parseInt(process.versions.node, 10) < 22) {
-      throw new Error(
-        "gossipsub needs Node.js 22: use that version, or omit gossipsub from --systems",
-      );
-    }
     const { startGossipsub } = await import("../gossipsub/peer.mjs");
     const nodes = await startEach(count, (i, earlier) =>
       startGossipsub(ports(i), earlier, onMessage, policy),

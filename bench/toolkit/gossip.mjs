@@ -19,8 +19,7 @@
  * alternately, for `--ms` at a time, and the first measurement of each is discarded. Idle nodes are
  * measured over five minutes, because gossip nodes rarely swap neighbours.
  *
- * It needs Linux with `unshare` and `ip`, the servers of the compared systems, and Node.js 22 for
- * libp2p.
+ * It needs Linux with `unshare` and `ip`, and the servers of the compared systems.
  * @see gossip-host.mjs for the measurements
  * @module
  */
