@@ -5,6 +5,7 @@ import { Grafts } from "../../../hearsay/src/cluster/topics/protocol/grafts.ts";
 import { Topic } from "../../../hearsay/src/gossip/topic/api/topic.ts";
 import { planWithLines, topicTrial } from "../test/topic-trial.ts";
 import { runCampaign } from "./program-campaign.ts";
+import { runTrial } from "./trial.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -30,6 +31,12 @@ test(
   },
   HOUR_MS,
 );
+
+test("a node that subscribes while it is isolated gets or reports every later message", async () => {
+  const trial = topicTrial(5_440_005, { delivered: 0, relayed: 0, missed: 0 }, false);
+  const faults = "cluster n1..n4 seed=5440005\nisolate n1 n2 n3 n4\nrun 45000ms\n";
+  expect(await runTrial(trial, faults)).not.toHaveProperty("error");
+});
 
 test(
   "among so many that they pass messages on",

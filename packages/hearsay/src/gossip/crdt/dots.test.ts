@@ -13,7 +13,7 @@ function keysOf(some: Iterable<Dot>): Set<string> {
   return new Set(Array.from(some, ({ replica, number }) => `${replica} ${number}`));
 }
 
-test("a set of dots is what a set of texts is, whatever is done with it", async () => {
+test("a set of dots behaves like a set of strings under all operations", async () => {
   await fc.assert(
     fc.property(dots, dots, (some, others) => {
       const [a, b] = [DotSet.of(some), DotSet.of(others)];

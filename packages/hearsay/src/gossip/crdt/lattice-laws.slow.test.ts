@@ -191,7 +191,7 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("what is forgotten because all have seen it is missed by nobody", async () => {
+  test("forgetting the tombstones that all replicas have seen changes no result", async () => {
     await fc.assert(
       fc.property(steps, steps, (transcript, sequel) => {
         const pruned = playPruned(subject, transcript, sequel, true);

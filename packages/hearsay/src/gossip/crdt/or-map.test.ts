@@ -112,7 +112,7 @@ function nameOf({ replica, number }: Row<unknown>): string {
   return `${replica} ${number}`;
 }
 
-test("has at last every value that nobody had seen who wrote later, and no other", async () => {
+test("converges on exactly the values that no later writer had seen", async () => {
   await fc.assert(
     fc.property(steps, (transcript) => {
       const played = new Story();

@@ -118,6 +118,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   private readonly retention: StreamRetention;
   private readonly readers: SlowReaders;
   private readonly expected = new ExpectedMessages();
+  private hasMetOthers = false;
 
   /**
    * The time at which the pending subscriber changes are applied. Changes of the same instant are
@@ -736,8 +737,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   #onSettled({ now, effects }: PubSubContext): void {
     const { streams } = this;
     const directory = this.#directory;
-    // A node that is alone has no guarantee of delivery yet.
-    for (const name of directory.hasOthers ? this.unsettled : []) {
+    // A starting node has no guarantee of delivery yet. A node that has lost all members has one,
+    // because its `ready()` resolves.
+    this.hasMetOthers ||= directory.hasOthers;
+    for (const name of this.hasMetOthers ? this.unsettled : []) {
       if (!directory.isSettled("topic", name)) continue;
       this.unsettled.delete(name);
       (streams.topic(name) as TopicRow).readyAt = now;
