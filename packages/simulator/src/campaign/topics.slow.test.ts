@@ -32,11 +32,17 @@ test(
   HOUR_MS,
 );
 
-test("a node that subscribes while it is isolated gets or reports every later message", async () => {
-  const trial = topicTrial(5_440_005, { delivered: 0, relayed: 0, missed: 0 }, false);
-  const faults = "cluster n1..n4 seed=5440005\nisolate n1 n2 n3 n4\nrun 45000ms\n";
-  expect(await runTrial(trial, faults)).not.toHaveProperty("error");
-});
+test.for([
+  ["subscribes", 5_440_005, ""],
+  ["starts", 5_440_035, "add x1\n"],
+] as const)(
+  "a node that %s while it is isolated gets or reports every later message",
+  async ([, seed, start]) => {
+    const trial = topicTrial(seed, { delivered: 0, relayed: 0, missed: 0 }, false);
+    const faults = `cluster n1..n4 seed=${seed}\nisolate n1 n2 n3 n4\n${start}run 45000ms\n`;
+    expect(await runTrial(trial, faults)).not.toHaveProperty("error");
+  },
+);
 
 test(
   "among so many that they pass messages on",

@@ -227,7 +227,7 @@ export class Topics implements Subsystem, TopicOwner {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     const waiters = this.#unready.get(name) ?? new Waiters();
     const ready = waiters.wait(options);
-    if (this.#isReady(name)) waiters.resolve();
+    if (this.#isReady(name)) this.#confirm(name, waiters);
     else this.#unready.set(name, waiters);
     return ready;
   }
@@ -322,9 +322,15 @@ export class Topics implements Subsystem, TopicOwner {
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }
 
+  #confirm(topic: string, waiters: Waiters): void {
+    if (this.host.running?.directory.hasOthers === false)
+      this.publications.command({ type: "readyAlone", topic });
+    waiters.resolve();
+  }
+
   #resolveReady(): void {
     for (const [name, waiters] of this.#unready) {
-      if (this.#isReady(name)) waiters.resolve();
+      if (this.#isReady(name)) this.#confirm(name, waiters);
       if (waiters.size === 0) this.#unready.delete(name);
     }
   }

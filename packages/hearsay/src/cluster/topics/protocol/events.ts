@@ -27,6 +27,8 @@ export type PubSubCommand =
   | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
   /** Asks the directory for the subscribers, before the first publication. */
   | { readonly type: "wake" }
+  /** Starts the guarantee of delivery on a node without members, whose `ready()` has resolved. */
+  | { readonly type: "readyAlone"; readonly topic: string }
   | PublishBatch
   /** Asks the publishers to wait for this node's readers, or to continue. Repeat it every second. */
   | { readonly type: "readers"; readonly topic: string; readonly behind: ReadersBehind }

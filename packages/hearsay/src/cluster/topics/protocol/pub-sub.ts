@@ -118,7 +118,6 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   private readonly retention: StreamRetention;
   private readonly readers: SlowReaders;
   private readonly expected = new ExpectedMessages();
-  private hasMetOthers = false;
 
   /**
    * The time at which the pending subscriber changes are applied. Changes of the same instant are
@@ -276,6 +275,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "subscribe":
         this.#subscribe(command.topic, command.isSubscribed, context);
         return this.handOvers.reviewAll(context);
+      case "readyAlone":
+        return this.#settle(command.topic, context.now);
       case "readers":
         this.readers.setOwn(command.topic, command.behind, context);
         return command.behind === "all" ? undefined : context.effects.notify(FREE);
@@ -734,16 +735,15 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     return newcomers;
   }
 
+  #settle(name: string, now: Instant): void {
+    if (this.unsettled.delete(name)) (this.streams.topic(name) as TopicRow).readyAt = now;
+  }
+
   #onSettled({ now, effects }: PubSubContext): void {
-    const { streams } = this;
     const directory = this.#directory;
-    // A starting node has no guarantee of delivery yet. A node that has lost all members has one,
-    // because its `ready()` resolves.
-    this.hasMetOthers ||= directory.hasOthers;
-    for (const name of this.hasMetOthers ? this.unsettled : []) {
-      if (!directory.isSettled("topic", name)) continue;
-      this.unsettled.delete(name);
-      (streams.topic(name) as TopicRow).readyAt = now;
+    // A node that is alone may still be joining, so it waits for `readyAlone`.
+    for (const name of directory.hasOthers ? this.unsettled : []) {
+      if (directory.isSettled("topic", name)) this.#settle(name, now);
     }
     effects.notify<PubSubProgress>({ type: "subscriptionsSettled" });
   }
