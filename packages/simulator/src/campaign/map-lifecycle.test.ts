@@ -54,7 +54,9 @@ const EARLY_EXPIRY = 199;
 /** With this seed, instances that start together each see another one importing a durable map. */
 const JOINT_IMPORT = 498;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
-const SPARE_TAKEN_OVER = [5_100_293, 5_100_541, 5_100_803, 5_100_807, 5_100_832];
+const SPARE_TAKEN_OVER = [
+  5_100_293, 5_100_541, 5_330_315, 5_330_587, 5_100_803, 5_100_807, 5_100_832,
+];
 /** With this seed, a new replica meets a closing replica that has missed the latest write. */
 const CLOSING_SOURCE = 5_310_356;
 /** With this seed, two comparisons of one pair begin together on a slow line. */

@@ -49,6 +49,12 @@ export class ListedReplicas {
     return this.#directory?.membersWith("store", store) ?? NONE;
   }
 
+  /** The replicas that are not declared idle, as spares are. Only these replicas can be writers. */
+  used(store: string): readonly PeerId[] {
+    const idle = new Set(this.#directory?.membersWith("idle", store));
+    return idle.size === 0 ? this.of(store) : this.of(store).filter((peer) => !idle.has(peer));
+  }
+
   /**
    * Returns the other live members that run anti-entropy with a directory, including suspects. Any
    * of them may have any store open.

@@ -50,6 +50,17 @@ describe("the phases", () => {
 });
 
 describe("the requests of a root", () => {
+  test("a spare is asked only in the second try, unless all replicas are spares", () => {
+    const node = new ScriptedSearch([1, 2]).set({ spares: [2] }).begin();
+    expect([node.take(), nextTry(node).take()]).toEqual([["ask 1"], ["ask 2", "ask 1"]]);
+    expect(
+      new ScriptedSearch([2])
+        .set({ spares: [2] })
+        .begin()
+        .take(),
+    ).toEqual(["ask 2"]);
+  });
+
   test("the time between tries grows from 200 ms to a second", () => {
     const node = searching([1]);
     const times = peers(7).map(() => nextTry(node).now);

@@ -510,19 +510,32 @@ export class Searches {
     const isThorough = ++state.tries % THOROUGH_EVERY === 0 || isReceiving;
     [state.awaited, state.queue] = [undefined, []];
     if (state.tries === REPORT_AFTER_TRIES) this.#reportWait(state, search, context);
-    if (this.#asksAncestor(state, isThorough, context)) return;
-    this.#askAll(state, this.#parts.replicas.of(store), context);
+    const sources = this.#sourcesOf(state);
+    if (this.#asksAncestor(state, sources, isThorough, context)) return;
+    this.#askAll(state, sources, context);
     this.#compareUnlisted(state, context);
     this.#conclude(state, search, context);
+  }
+
+  /** A spare can be far behind a writer, so the first attempt prefers the replicas in use. */
+  #sourcesOf({ store, tries }: SearchState): readonly PeerId[] {
+    const { replicas } = this.#parts;
+    const used = tries === 1 ? replicas.used(store) : [];
+    return used.length > 0 ? used : replicas.of(store);
   }
 
   /**
    * Asks the nearest responsive ancestor. Returns false if there is no such ancestor, in which case
    * this node acts as a root.
    */
-  #asksAncestor(state: SearchState, isThorough: boolean, context: InputContext): boolean {
+  #asksAncestor(
+    state: SearchState,
+    sources: readonly PeerId[],
+    isThorough: boolean,
+    context: InputContext,
+  ): boolean {
     const { name, peers, replicas } = this.#parts;
-    const [near] = replicas.byZone(state.store);
+    const near = sources.filter((peer) => replicas.isNear(peer));
     for (const peer of ancestorsOf(state.store, name, near, (one) => peers.nameOf(one))) {
       const answer = state.answers.get(peer)?.state;
       const isSilent = state.unanswered.has(peer);

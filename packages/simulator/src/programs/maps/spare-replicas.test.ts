@@ -25,6 +25,38 @@ function troublesOf(node: HearsayNode): string[] {
   return troubles;
 }
 
+describe("ready() of a map that has a spare", () => {
+  /** Only `a` has the map open. One of the other nodes keeps the spare. */
+  async function withSpare(cluster: VirtualCluster) {
+    const [a, ...others] = await cluster.form(["a", "b", "c"]);
+    await write(a);
+    await cluster.sleep("10s");
+    const spare = others.find(({ name }) => a.map("m").view().holders.includes(name))!;
+    return { a, spare, third: others.find((node) => node !== spare)! };
+  }
+
+  test.each(["spare", "third"] as const)("waits for an import, on the %s node", (role) =>
+    scenario(async (cluster) => {
+      const nodes = await withSpare(cluster);
+      cluster.links.setLine(nodes.spare.name, 1_000_000);
+      for (let i = 0; i < 100; i++) await nodes.a.map("m").set(`k${i}`, "x".repeat(4000));
+      const map = nodes[role].map("m");
+      await map.ready();
+      expect(map.size).toBe(101);
+    }),
+  );
+
+  test.each(["spare", "third"] as const)("soon gives up on a hung writer, on the %s node", (role) =>
+    scenario(async (cluster) => {
+      const nodes = await withSpare(cluster);
+      cluster.pause("a");
+      const beginMs = cluster.now();
+      expect(await read(nodes[role])).toBe(1);
+      expect(cluster.now() - beginMs).toBeLessThan(1500);
+    }),
+  );
+});
+
 describe("a map that no program has open", () => {
   test.each([true, false])("survives deployments (surge: %s)", (surge) =>
     scenario(async (cluster) => {

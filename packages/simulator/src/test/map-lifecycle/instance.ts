@@ -116,11 +116,10 @@ export class LifecycleInstance {
       handle.watched.set(key, value);
     });
     const replicas = sources.map(({ replica }) => replica as Handle);
-    // A node that keeps a spare or serves its snapshot is a replica already, with writes in flight.
+    // A node that serves its snapshot to others is a ready replica already, with writes in flight.
     // A write that only another snapshot had begins to spread when it is restored, not at its call.
+    const beforeMs = this.#cluster.now() - (this.#history.plan.diskMs ? DELIVERY_MS : 0);
     const isServing = handle.watched.size > 0;
-    const hasDelay = isServing || this.#history.plan.diskMs !== undefined;
-    const beforeMs = this.#cluster.now() - (hasDelay ? DELIVERY_MS : 0);
     const keys = writes.flatMap(({ key, call }) => {
       // A write can be restored before ready(), and a serving node has made its copy earlier.
       if (isServing && (loadedMs.get(key) ?? -Infinity) > beforeMs) return [];

@@ -7,13 +7,14 @@
  *
  * @module
  */
-import { HearsayError, later, RESPONSE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
+import { HearsayError, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { KIND_NAMES, storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { describeKind, partialError } from "../../../gossip/maps/api/map-reports.ts";
 import type { ReplicaChecks } from "../../../gossip/maps/api/map-backend.ts";
 import type { BackendProvider } from "./backend-provider.ts";
+import { Pull } from "./pull.ts";
 import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
 import type { Membership } from "../../../gossip/swim/index.ts";
 import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
@@ -131,13 +132,13 @@ class Verification {
   }
 
   async catchUp(replica: string): Promise<boolean> {
-    const pull: Pull = { isDone: false };
+    const pull = new Pull(this.#dependencies.host, this.#open.store, replica);
     for (let store; (store = this.#store) !== undefined;) {
       // After a partition, a replica may already answer shortly before the directory lists it
       // again.
       if (this.#dependencies.host.replicasOf(this.#open.store).includes(replica))
-        this.#advance(store, replica, pull);
-      else if (pull.repeatAt !== undefined) return false;
+        pull.advance(store);
+      else if (pull.hasBegun) return false;
       if (pull.isDone) break;
       await this.#pause(() => this.#lateError([replica]));
     }
@@ -196,11 +197,10 @@ class Verification {
       if ([...pulls].some(([replica, { isDone }]) => !isDone && !listed.has(replica)))
         pulls.clear();
       for (const replica of replicas)
-        if (!pulls.has(replica)) pulls.set(replica, { isDone: false });
+        if (!pulls.has(replica)) pulls.set(replica, new Pull(host, name, replica));
       const pending = [...pulls].filter(([, { isDone }]) => !isDone);
       if (pending.length === 0) return;
-      for (const [replica, pull] of pending.slice(0, PULLS_AT_ONCE))
-        this.#advance(store, replica, pull);
+      for (const [, pull] of pending.slice(0, PULLS_AT_ONCE)) pull.advance(store);
       if (this.#isLate) {
         const late = pending.flatMap(([replica, { isDone }]) => (isDone ? [] : replica));
         if (late.length > 0) this.#miss(late, this.#lateError(late));
@@ -208,17 +208,6 @@ class Verification {
       }
       await this.#sleep();
     }
-  }
-
-  #advance({ transfer }: MapStore, pullFrom: string, pull: Pull): void {
-    const { host } = this.#dependencies;
-    const now = host.now();
-    const isOpen = transfer.pulls.has(pullFrom);
-    if (pull.repeatAt !== undefined && !isOpen && !pull.isShared) return void (pull.isDone = true);
-    if (isOpen && (transfer.isInFlight(now) || now < (pull.repeatAt ?? now))) return;
-    if (!isOpen || pull.repeatAt === undefined) pull.isShared = isOpen;
-    pull.repeatAt = later(now, RESPONSE_MS);
-    host.command({ type: "reconcile", store: this.#open.store, pullFrom });
   }
 
   async #pollDatabase(): Promise<void> {
@@ -289,17 +278,6 @@ class Verification {
   #sleep(): Promise<void> {
     return new Promise((resolve) => this.#dependencies.host.after(POLL_MS, resolve));
   }
-}
-
-interface Pull {
-  isDone: boolean;
-  /** The time at which the request is repeated. It is unset until the pull has begun. */
-  repeatAt?: Instant;
-  /**
-   * Whether this pull has joined an earlier pull, which may miss later writes. If so, another pull
-   * follows.
-   */
-  isShared?: boolean;
 }
 
 function namesOf(replicas: readonly string[]): string {

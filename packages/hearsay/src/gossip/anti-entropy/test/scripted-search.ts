@@ -19,6 +19,7 @@ export class ScriptedSearch {
   members: number[];
   /** The members in the zone of the node. If none of them is a replica, the node is a root. */
   near: number[] = [];
+  spares: number[] = [];
   unlisted: number[] = [];
   relayed: number[] = [];
   isSettled = true;
@@ -79,7 +80,7 @@ export class ScriptedSearch {
         of: () => this.replicas,
         candidates: () => this.members,
         hasAtMost: (count: number) => this.members.length <= count,
-        byZone: () => [this.replicas.filter((peer) => this.near.includes(peer))],
+        used: () => this.replicas.filter((peer) => !this.spares.includes(peer)),
         isMember: (peer: number) => this.members.includes(peer),
         isNear: (peer: number) => this.near.includes(peer),
         isSettled: () => this.isSettled,

@@ -28,6 +28,9 @@ export interface ReplicaCloser {
   drop(store: string, closed: Error, keepSnapshot: boolean): Promise<void>;
   /** Cancels the pending close of a store. Returns whether there is such a store. */
   cancel(store: string, reference: ReplicaReference): boolean;
+  isSpare(store: string): boolean;
+  /** Calls back when a store that was a spare is as complete as a new replica would be. */
+  catchUp(store: string, done: () => void): void;
 }
 
 export interface GossipBackendDependencies {
@@ -70,10 +73,14 @@ export class GossipBackend implements MapBackend {
   }
 
   open(listener: BackendListener, _options: BackendOptions): void {
+    const { closing } = this.#dependencies;
+    const wasSpare = closing.isSpare(this.storeName);
     this.#listener = listener;
     if (!this.retainStore("program"))
       this.openStore("program", (error) => this.#dependencies.storeOpened(this.storeName, error));
-    else if (!this.isLoading) this.storeOpened();
+    else if (this.isLoading) return;
+    else if (!wasSpare) this.storeOpened();
+    else closing.catchUp(this.storeName, () => this.#listener === listener && this.storeOpened());
   }
 
   configure({ durable }: BackendOptions): void {
