@@ -53,6 +53,8 @@ const SLOW_CLOCK = 43;
 const EARLY_EXPIRY = 199;
 /** With this seed, instances that start together each see another one importing a durable map. */
 const JOINT_IMPORT = 498;
+/** With this seed, a summary reaches a full line between two changes. */
+const QUEUED_CHANGES = 5_320_524;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
 const SPARE_TAKEN_OVER = [
   5_100_293, 5_100_541, 5_330_315, 5_330_587, 5_100_803, 5_100_807, 5_100_832,
@@ -71,6 +73,7 @@ test.each(
     SLOW_CLOCK,
     EARLY_EXPIRY,
     JOINT_IMPORT,
+    QUEUED_CHANGES,
     ...SPARE_TAKEN_OVER,
     CLOSING_SOURCE,
     CROSSING_REPAIRS,

@@ -27,3 +27,12 @@ test("a sample counts for 1.5 s, or for three of the recent pauses", () => {
   streams.arrivingAt = 11_000;
   expect(around(14_000)).toEqual([true, false]);
 });
+
+test("a change that was slow to arrive is a sample, although no frame is incomplete", () => {
+  const inflow = new Inflow({ arrivingAt: -Infinity });
+  const isQueueingAfter = (transferMs: number) => {
+    inflow.onChange(PEER, { now: 0, effects: { transferMs: () => transferMs } } as never);
+    return inflow.isQueueing(at(1));
+  };
+  expect([isQueueingAfter(49), isQueueingAfter(50)]).toEqual([false, true]);
+});

@@ -3,7 +3,9 @@
  * then probably in that queue, and asking for it again would make it cross the line twice.
  *
  * A full line is nearly always in the middle of a message, and a line with spare capacity almost
- * never is. Each question therefore takes one sample of the connections.
+ * never is. Each question therefore takes one sample of the connections. A question that a datagram
+ * has caused can miss the queue, because the datagram waited on the line behind a whole message. A
+ * change that was slow to arrive is therefore a sample too.
  * @module
  */
 import { LazyMap, RESPONSE_MS, SilenceTimer } from "../../core/kernel/index.ts";
@@ -18,6 +20,8 @@ const SAMPLE_MS = 1.5 * RESPONSE_MS;
  * message takes half of this time at 256 kbit/s.
  */
 const SOURCE_MS = 16 * RESPONSE_MS;
+/** A change that takes this long from its first to its last byte has filled a slow line. */
+const SLOW_CHANGE_MS = 50;
 
 export class Inflow {
   readonly #streams: Pick<ThrottledSender, "arrivingAt">;
@@ -38,6 +42,11 @@ export class Inflow {
     this.#prune(now);
   }
 
+  onChange(peer: PeerId, { now, effects }: InputContext): void {
+    this.expect(peer, now);
+    if ((effects.transferMs?.(peer) ?? 0) >= SLOW_CHANGE_MS) this.#sample(now);
+  }
+
   isQueueing({ now, effects }: InputContext): boolean {
     this.#prune(now);
     let at = this.#streams.arrivingAt;
@@ -45,12 +54,15 @@ export class Inflow {
       if (effects.isReceiving?.(peer) === true)
         at = Math.max(at, effects.receivedAt?.(peer) ?? now);
     }
-    if (at > this.arrivingAt) {
-      if (this.#counts(at)) this.silence.onProgress(at - this.arrivingAt);
-      else this.silence = new SilenceTimer();
-      this.arrivingAt = at;
-    }
+    this.#sample(at);
     return this.#counts(now);
+  }
+
+  #sample(at: number): void {
+    if (at <= this.arrivingAt) return;
+    if (this.#counts(at)) this.silence.onProgress(at - this.arrivingAt);
+    else this.silence = new SilenceTimer();
+    this.arrivingAt = at;
   }
 
   #counts(at: number): boolean {
