@@ -32,7 +32,7 @@ export interface Loss {
 type CensusSetup = Pick<Setup, "policy" | "least"> & Partial<Pick<Setup, "hasDisks">>;
 
 /** After a crash or a fault, an instance can serve this long under an old lease. */
-const LEASES_END_MS = 6500;
+export const LEASES_END_MS = 6500;
 /** An instance can serve just before it votes. */
 const ADMISSION_MS = 700;
 /** An acknowledgement can arrive after its sender has crashed. */

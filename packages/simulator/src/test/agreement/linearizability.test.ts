@@ -100,6 +100,21 @@ test("take may withhold only a value that is older than a loss, and then deletes
   expect(isRightWithLoss(3, ...rows, ["latest", 0, 0, 8, 9])).toBe(false);
 });
 
+test("take may also withhold a value that the old leader accepted without an answer", () => {
+  const isWithheld = (calledMs: number, returnedMs: number | null) =>
+    isRightWithLoss(
+      3,
+      ["update", 7, 0, calledMs, returnedMs],
+      ["latest", 0, 7, 9000, 9001],
+      ["take", 0, 0, 9002, 9003],
+    );
+  expect([isWithheld(5, null), isWithheld(5, 6), isWithheld(8000, null)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
 test("a value that is taken twice is found", () => {
   expect(secondTake(history(["take", 0, 7, 0, 1], ["take", 0, 7, 2, 3]))?.calledMs).toBe(2);
   expect(secondTake(history(["take", 0, 0, 0, 1], ["take", 0, 0, 2, 3]))).toBeUndefined();

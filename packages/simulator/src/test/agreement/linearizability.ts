@@ -5,6 +5,7 @@
  * @see Lowe 2017, Testing for linearizability
  * @module
  */
+import { LEASES_END_MS } from "./census.ts";
 
 /** One call. A call that is known to have had no effect is left out. */
 export interface Call {
@@ -60,12 +61,22 @@ function modelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
     const sum = earlier.reduce((all, one) => all + (one.f === "add" ? one.value : 0), 0);
     return value <= sum || earlier.some((one) => one.f === "update" && one.value === value);
   };
+  // The old leader still accepts updates while its lease lasts, but cannot acknowledge them.
+  const isOfOldLeader = (value: number, { returnedMs }: Call): boolean => {
+    const update = calls.find((one) => one.f === "update" && one.value === value);
+    if (update?.returnedMs !== null) return false;
+    return rollbacks.some(
+      ({ fromMs, toMs }) =>
+        fromMs <= (returnedMs ?? Infinity) && update.calledMs <= toMs + LEASES_END_MS,
+    );
+  };
   return (state: number, step: Call): number | undefined => {
     if (step.f === "rollback") return UNKNOWN;
     const { f, value, seen } = step;
     // `take` withholds a value that a lost update may have taken, and deletes nothing.
     const isEmpty = f === "take" && seen === 0;
     if (isEmpty && (state === UNKNOWN || predatesRollback(state, step))) return state;
+    if (isEmpty && isOfOldLeader(state, step)) return state;
     if (state !== UNKNOWN) return after(state, step);
     if (f === "acquire") return -value;
     if (seen === null) return state;
