@@ -53,6 +53,8 @@ const SLOW_CLOCK = 43;
 const EARLY_EXPIRY = 199;
 /** With this seed, instances that start together each see another one importing a durable map. */
 const JOINT_IMPORT = 498;
+/** With this seed, a deletion is in flight while its key is written again with a corrected clock. */
+const REPEATED_WRITE = 5_700_532;
 /** With this seed, a summary reaches a full line between two changes. */
 const QUEUED_CHANGES = 5_320_524;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
@@ -73,6 +75,7 @@ test.each(
     SLOW_CLOCK,
     EARLY_EXPIRY,
     JOINT_IMPORT,
+    REPEATED_WRITE,
     QUEUED_CHANGES,
     ...SPARE_TAKEN_OVER,
     CLOSING_SOURCE,

@@ -8,7 +8,7 @@
  */
 import type { Delta, MergeOutcome, RefusalReason, Row } from "./delta-crdt.ts";
 import { DotSet } from "./dots.ts";
-import { LAST_STAMP, latestStamp, middleAge, timesOf } from "./hlc.ts";
+import { LAST_STAMP, latestStamp, middleAge, stampOf, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { OrderedStore } from "./ordered-store.ts";
 import type { DeletedKeys } from "./row-table.ts";
@@ -195,6 +195,25 @@ export class LWWMap<V> extends LastWriterWins<V> {
     const arrived = this.clock.observe(stamp, wallMs) ? undefined : wallMs;
     this.write(key, stamp, value, timesOf(arrived, expires));
     return true;
+  }
+
+  /**
+   * @internal Repeats a write that this replica made at `writtenMs` with a wrong clock. The stamp is
+   * as low as possible, so that a later write of another replica wins even while it is in flight.
+   */
+  rewrite(
+    key: string,
+    value: V | undefined,
+    writtenMs: number,
+    wallMs: number,
+    expires?: number,
+  ): Delta<V> {
+    const { order = 0, replica } = this.row(key) ?? {};
+    // Of one writer's rows with the same stamp, the row with the later number wins.
+    const lowest = replica === this.writer ? order : order + 1;
+    const stamp = Math.max(lowest, this.floor + 1, stampOf(Math.floor(writtenMs)));
+    const arrived = this.clock.observe(stamp, wallMs) ? undefined : Math.floor(wallMs);
+    return this.write(key, stamp, value, timesOf(arrived, expires));
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */

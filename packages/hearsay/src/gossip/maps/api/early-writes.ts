@@ -59,8 +59,8 @@ export class EarlyWrites {
       if (rows.some(({ replica, order }) => replica !== writer && stampMs(order) >= sinceMs))
         continue;
       const leftMs = Math.ceil((ttlOf(asked) ?? Infinity) - ageMs);
-      if (asked.type === "delete" || leftMs <= 0) writes.push({ type: "delete", key });
-      else writes.push(leftMs === Infinity ? asked : { ...asked, ttlMs: leftMs });
+      if (asked.type === "delete" || leftMs <= 0) writes.push({ type: "delete", key, ageMs });
+      else writes.push({ ...asked, ageMs, ttlMs: leftMs === Infinity ? undefined : leftMs });
     }
     return writes;
   }

@@ -19,10 +19,13 @@ export const LAST_WRITER: MapKind<Uint8Array, LastWriterMap> = {
   value: mapValue,
   make: (options: KindOptions): LastWriterMap => new PackedMap({ ...options, value: mapValue }),
   write: (map: LastWriterMap, asked: MapWrite, writeMs: number): Delta<Uint8Array> => {
-    if (asked.type === "set")
-      return map.set(asked.key, asked.value, writeMs, expiresAt(asked, writeMs));
-    if (asked.type === "delete") return map.delete(asked.key, writeMs);
-    throw optionError("mutation", "set or delete", asked.type);
+    if (asked.type !== "set" && asked.type !== "delete")
+      throw optionError("mutation", "set or delete", asked.type);
+    const { key, ageMs } = asked;
+    const value = asked.type === "set" ? asked.value : undefined;
+    const expires = asked.type === "set" ? expiresAt(asked, writeMs) : undefined;
+    if (ageMs !== undefined) return map.rewrite(key, value, writeMs - ageMs, writeMs, expires);
+    return value === undefined ? map.delete(key, writeMs) : map.set(key, value, writeMs, expires);
   },
   destruction: keyDestruction(keysOf, ({ value }) => value !== undefined),
   sizeOf: (value) => value?.length ?? 0,
