@@ -8,6 +8,8 @@ import { isLock } from "./replicated-state.ts";
 import type { KeyClaim } from "./wire.ts";
 
 type TokenClaim = KeyClaim & { readonly token: number };
+/** Most locks have one claim, and a set for each claim would dominate the cost of the table. */
+type Ids = number | Set<number>;
 
 export class ClaimTable<Claim extends TokenClaim> {
   static {
@@ -16,9 +18,9 @@ export class ClaimTable<Claim extends TokenClaim> {
 
   private readonly all = new Map<number, Claim>();
   /** The ids of the waiting claims for each key, in order of arrival. No queue is empty. */
-  private readonly queues = new Map<string, Set<number>>();
+  private readonly queues = new Map<string, Ids>();
   /** The ids of the other claims of each lock, such as its holder. No set is empty. */
-  private readonly unqueued = new Map<string, Set<number>>();
+  private readonly unqueued = new Map<string, Ids>();
   /** The ids of the claims of jobs and ticks. */
   private readonly others = new Set<number>();
 
@@ -55,7 +57,9 @@ export class ClaimTable<Claim extends TokenClaim> {
     this.all.set(id, claim);
     if (!isLock(key)) return void this.others.add(id);
     const byKey = isWaiter(claim) ? this.queues : this.unqueued;
-    byKey.set(key, (byKey.get(key) ?? new Set<number>()).add(id));
+    const ids = byKey.get(key);
+    if (typeof ids === "object") ids.add(id);
+    else byKey.set(key, ids === undefined ? id : new Set([ids, id]));
   }
 
   delete(id: number): boolean {
@@ -73,11 +77,12 @@ export class ClaimTable<Claim extends TokenClaim> {
   active(choose?: (key: string) => number | undefined, locks?: ReadonlySet<string>): Claim[] {
     const ids = [...this.others];
     forEachIn(this.unqueued, locks, (unqueued) => {
-      for (const id of unqueued) ids.push(id);
+      if (typeof unqueued === "number") ids.push(unqueued);
+      else for (const id of unqueued) ids.push(id);
     });
     forEachIn(this.queues, locks, (queue, key) => {
-      const id = choose === undefined ? queue.values().next().value : choose(key);
-      if (id !== undefined && queue.has(id)) ids.push(id);
+      const id = choose === undefined ? firstOf(queue) : choose(key);
+      if (id !== undefined && includes(queue, id)) ids.push(id);
     });
     return ids.sort((a, b) => a - b).map((id) => this.all.get(id) as Claim);
   }
@@ -85,18 +90,26 @@ export class ClaimTable<Claim extends TokenClaim> {
   private unlist(id: number): void {
     const key = this.all.get(id)?.key;
     if (key === undefined || this.others.delete(id)) return;
-    const byKey = this.unqueued.get(key)?.has(id) === true ? this.unqueued : this.queues;
-    const ids = byKey.get(key) as Set<number>;
-    ids.delete(id);
-    if (ids.size === 0) byKey.delete(key);
+    const byKey = includes(this.unqueued.get(key), id) ? this.unqueued : this.queues;
+    const ids = byKey.get(key) as Ids;
+    if (typeof ids === "object" && ids.size > 1) ids.delete(id);
+    else byKey.delete(key);
   }
+}
+
+function includes(ids: Ids | undefined, id: number): boolean {
+  return typeof ids === "object" ? ids.has(id) : ids === id;
+}
+
+function firstOf(ids: Ids): number | undefined {
+  return typeof ids === "number" ? ids : ids.values().next().value;
 }
 
 /** Visits the entries with the given keys, by iterating over the smaller of the two collections. */
 function forEachIn(
-  byKey: ReadonlyMap<string, ReadonlySet<number>>,
+  byKey: ReadonlyMap<string, Ids>,
   keys: ReadonlySet<string> | undefined,
-  visit: (ids: ReadonlySet<number>, key: string) => void,
+  visit: (ids: Ids, key: string) => void,
 ): void {
   if (keys === undefined || byKey.size <= keys.size) {
     for (const [key, ids] of byKey) if (keys?.has(key) !== false) visit(ids, key);
