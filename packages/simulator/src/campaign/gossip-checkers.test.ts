@@ -171,11 +171,11 @@ class Scene extends GossipHistory {
   }
 
   /** `a` publishes at 150 s, when no node starts or exits. `b` receives the message after this time. */
-  deliver(tookMs: number): this {
+  deliver(tookMs: number, bytes = 16): this {
     const call: SeenCall = { method: "publish", calledMs: 150_000, settledMs: 150_000 };
-    this.publications.push({ id: 3, publisher: this.a, bytes: 16, call });
+    this.publications.push({ id: 3, publisher: this.a, bytes, call });
     for (const run of [this.a, this.b, this.c])
-      run.receipts.push({ id: 3, atMs: 150_000 + tookMs, origin: "a", bytes: 16 });
+      run.receipts.push({ id: 3, atMs: 150_000 + tookMs, origin: "a", bytes });
     return this;
   }
 
@@ -689,6 +689,8 @@ test.each<Case>([
   ],
   ["nothing", "a message within a few latencies", (s) => s.deliver(200), TREE],
   ["late", "a message that only repair brings", (s) => s.deliver(500), TREE],
+  ["nothing", "a large message in slow start", (s) => s.deliver(500, 300_000), TREE],
+  ["late", "a slower large message", (s) => s.deliver(1500, 300_000), TREE],
   ["nothing", "a rumor that takes some cycles", (s) => s.deliver(2000)],
   ["late", "a slower rumor", (s) => s.deliver(4000)],
   [

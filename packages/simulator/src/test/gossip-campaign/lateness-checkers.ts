@@ -10,6 +10,11 @@ import { exceededLimits, isWithinLimits } from "./limits.ts";
 
 /** A steady cluster of up to 40 nodes passes a message on within this many one-way latencies. */
 const LATENCIES = 12;
+/**
+ * An idle connection sends this much at once, and needs a round trip to double its window. Each
+ * node receives a whole message before it passes the message on.
+ */
+const FIRST_WINDOW_BYTES = 12 << 10;
 /** Repair takes about half a second, so Plumtree gets less. Rumors travel in cycles of 200 ms. */
 const SLACK_MS = { plumtree: 100, rumors: 3000 };
 /** After a node has joined or exited, views and trees change for this long. */
@@ -22,9 +27,10 @@ export const LATENESS_CHECKERS: Record<"late" | "writeLate", Checker> = {
     // A message that a full queue has dropped waits for repair.
     const { maxMissing, maxHot } = exceededLimits(history);
     const arrivals = runs.map((run) => new Map(run.receipts.map(({ id, atMs }) => [id, atMs])));
-    for (const { id, publisher, call } of accepted) {
+    for (const { id, publisher, call, bytes } of accepted) {
       const sentMs = call.settledMs;
-      const dueMs = maxMissing || maxHot ? spreadMs(history, sentMs) : dueMsOf(history, sentMs);
+      const dueMs =
+        maxMissing || maxHot ? spreadMs(history, sentMs) : dueMsOf(history, sentMs, bytes);
       if (!isPresent(publisher, call.calledMs, dueMs)) continue;
       for (const [i, run] of runs.entries()) {
         if (run === publisher || !isPresent(run, call.calledMs, dueMs)) continue;
@@ -64,10 +70,11 @@ export const LATENESS_CHECKERS: Record<"late" | "writeLate", Checker> = {
 };
 
 /** When every node must have what was sent at `sentMs`. */
-function dueMsOf(history: GossipHistory, sentMs: number): number {
+function dueMsOf(history: GossipHistory, sentMs: number, bytes = 0): number {
   const { options, latencyMs } = history.plan;
   const slackMs = SLACK_MS[options.protocol === "plumtree" ? "plumtree" : "rumors"];
-  const dueMs = sentMs + slackMs + LATENCIES * latencyMs[1];
+  const doublings = Math.floor(Math.log2(1 + bytes / FIRST_WINDOW_BYTES));
+  const dueMs = sentMs + slackMs + LATENCIES * latencyMs[1] * (1 + 2 * doublings);
   const isNear = (ms: number): boolean => sentMs - CHURN_MS <= ms && ms <= dueMs;
   const hasChurn = history.runs.some(({ startMs, readyMs, closeMs, exitMs }) =>
     [startMs, readyMs, closeMs, exitMs].some(isNear),
