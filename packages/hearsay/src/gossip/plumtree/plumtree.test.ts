@@ -26,7 +26,9 @@ import { PLUMTREE_BATCHES } from "./wire.ts";
 class Bench {
   readonly peers = new PeerTable();
   readonly machine: Plumtree;
-  readonly #effects = new RecordedEffects<PlumtreeMessage>();
+  readonly #effects = Object.assign(new RecordedEffects<PlumtreeMessage>(), {
+    receivedAt: () => this.now,
+  });
   readonly #rng = new Sfc32(1);
   now = 0 as Instant;
 
@@ -491,6 +493,41 @@ describe("with a tree for each origin", () => {
     expect([bench.eager, bench.lazy]).toEqual(["b", "c"]);
   });
 
+  describe("a subtree that is cut off", () => {
+    const cutOff: PlumtreeMessage = { type: "graft", wanted: undefined, tree: "o" };
+
+    /** In the tree of o, a is the parent, b is lazy, and c is a child. */
+    function inTree(): Bench {
+      const bench = new Bench("abc", { ...each, replaceParent: true });
+      for (const name of "ab") bench.hears(name, gossip(1));
+      return bench;
+    }
+
+    test("is told so by the node that has lost its parent", () => {
+      expect(inTree().neighbour("neighbourDown", "a")).toEqual(["b: graft of o", "c: graft of o"]);
+    });
+
+    test("makes all its links eager, once for each publication", () => {
+      const bench = inTree();
+      expect(bench.hears("c", cutOff)).toEqual([]);
+      expect(bench.hears("a", cutOff)).toEqual(["b: graft of o", "c: graft of o"]);
+      expect(bench.lazy).toBe("");
+      expect(bench.hears("a", cutOff)).toEqual([]);
+    });
+
+    test("keeps a parent whose backlog is arriving", () => {
+      const bench = inTree();
+      bench.hears("a", { type: "checkpoint", ticket: 1, pauseMs: 2000 });
+      expect(bench.hears("a", cutOff)).toEqual([]);
+    });
+
+    test("no longer borrows the tree", () => {
+      const bench = inTree();
+      bench.hears("a", cutOff);
+      expect(bench.publish("x")).toContain("a: gossip self1 at 1");
+    });
+  });
+
   test("what a parent announces is asked for at once: no payload of it is on its way", () => {
     const bench = new Bench("ab", each);
     bench.hears("a", gossip(1));
@@ -510,6 +547,12 @@ describe("with a tree for each origin", () => {
     // Only its owner's publications change a tree.
     bench.hears("a", gossip(1, 1, "p", "o"));
     expect(bench.hears("b", gossip(1, 1, "p", "o"))).toEqual(["drop repeated"]);
+  });
+
+  test("a tree that only fetched publications have used is not borrowed", () => {
+    const bench = new Bench("ab", each);
+    for (const name of "ab") bench.hears(name, { ...gossip(1), ageMs: 16 });
+    expect(bench.publish("x").slice(1)).toEqual(["a: gossip self1 at 1", "b: gossip self1 at 1"]);
   });
 
   test("a prune or graft that names no tree applies to all trees", () => {

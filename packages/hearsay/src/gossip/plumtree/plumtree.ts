@@ -132,7 +132,8 @@ export interface PlumtreeOptions {
 type Effects = TenantEffects<PlumtreeMessage> & RouteEffects;
 
 /** The fields of a received payload that shape the tree; for a batch, those of its last payload. */
-type Arrival = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
+type Arrival = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree"> &
+  Partial<Pick<Gossip, "ageMs">>;
 
 const WIRE: TenantWire<PlumtreeMessage> = {
   channel: PLUMTREE_CHANNEL,
@@ -500,7 +501,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const wasLazy = tree.makeEager(from);
     if (this.#protectsParent) {
       tree.broughtBy(from, message);
-      this.borrowing.onTreeUsed(message.origin, now);
+      // A payload with an age does not prove that the tree is connected. Several nodes may have
+      // fetched it outside the tree, and the links between their subtrees are then pruned.
+      if (message.ageMs === undefined) this.borrowing.onTreeUsed(message.origin, now);
       // The payload crossed this node's PRUNE in flight, so the sender must undo that PRUNE.
       if (wasLazy) this.#graft(tree, from, undefined, effects);
     } else tree.parent = from;
@@ -608,7 +611,11 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   /** Makes the link eager, and sends the requested payload if it is still stored. */
   #onGraft({ wanted, tree: name }: Graft, from: PeerId, now: Instant, effects: Effects): void {
-    for (const tree of this.trees.named(name)) tree.makeEager(from);
+    for (const tree of this.trees.named(name)) {
+      tree.makeEager(from);
+      const isCutOff = wanted === undefined && name !== ALL_TREES;
+      if (isCutOff && this.#isProtectedParent(tree, from)) this.#onParentCutOff(tree, now, effects);
+    }
     if (wanted !== undefined) this.#answer(wanted, from, now, effects);
     if (this.delayed === undefined) return;
     // Send the queued announcements now, because the peer's tree is broken and the peer may request
@@ -639,12 +646,34 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#forgetLink(peer);
     const orphaned = this.trees.forget(peer);
     if (!this.#config.replaceParent || orphaned.length === 0) return;
-    for (const tree of orphaned) {
-      for (const neighbour of tree.lazy.splice(0)) this.#graft(tree, neighbour, undefined, effects);
-    }
+    for (const tree of orphaned) this.#reconnect(tree, NO_PEER, effects);
     this.brokenUntil = later(now, this.#config.graftAfterMs);
     this.missing.requestAllNow(now);
     this.#graftOverdue(now, effects);
+  }
+
+  /**
+   * Handles a graft by which the parent says that it has lost its own path to the root. A backlog
+   * shows that the parent still has payloads, which further eager links would only repeat.
+   */
+  #onParentCutOff(tree: Tree, now: Instant, effects: Effects): void {
+    const { parent } = tree;
+    if (!this.#config.replaceParent || this.backlogs?.isArriving(parent, now, effects) === true)
+      return;
+    tree.parent = NO_PEER;
+    this.#reconnect(tree, parent, effects);
+  }
+
+  /**
+   * Makes all links of a tree without a parent eager. In a publisher's tree, the children get a
+   * graft too and do the same, because the only links that leave the subtree may be far below this
+   * node, as they are behind a link between zones.
+   */
+  #reconnect(tree: Tree, except: PeerId, effects: Effects): void {
+    this.borrowing.onTreeBroken(tree.name);
+    for (const peer of this.#protectsParent ? this.neighbours.members : [...tree.lazy]) {
+      if (peer !== except) this.#graft(tree, peer, undefined, effects);
+    }
   }
 
   // 5. Optimization (algorithm 4)

@@ -150,6 +150,11 @@ export class TreeBorrowing {
     this.lentUntil = later(now, BORROW_WITHIN_MS);
   }
 
+  /** Stops borrowing a tree whose links are all eager, because only its owner can prune them. */
+  onTreeBroken(owner: string): void {
+    if (owner === this.lender) this.lender = "";
+  }
+
   /**
    * Returns the owner of the tree for this node's next publication, or an empty string for this
    * node's own tree.
