@@ -37,7 +37,11 @@ export type SamplingPreset = (typeof SAMPLING_PRESETS)[number];
  * overlay.
  */
 export interface PeerSamplingConfig {
-  /** The number of entries in a view (c). @default 30; 35 with `cyclon` */
+  /**
+   * The number of entries in a view (c). Below 20, a gossip node uses `healing: 0` and swaps all
+   * entries that it sends, because small views can split otherwise.
+   * @default 30; 35 with `cyclon`
+   */
   readonly viewSize: number;
   /**
    * The number of entries in a message, including the sender's own entry; c/2 in the paper.
@@ -160,6 +164,24 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
   const { intervalMs = defaults.intervalMs } = given;
   const timeoutMs = Math.min(defaults.timeoutMs, intervalMs);
   return resolve({ timeoutMs, ...defaultsOf(preset, viewSize, given), ...given, viewSize });
+}
+
+/**
+ * Healing keeps the youngest entries, so nodes that have just met tend to fill their views with
+ * each other. With `healer`, 40 nodes split in one of 15 cycles with views of 4, and in one of 500
+ * with views of 8. With `newscast`, views of 12 still split. Swapping moves entries instead of
+ * dropping them, which keeps the overlay connected.
+ */
+const MIN_HEALING_VIEW_SIZE = 20;
+
+/**
+ * Returns the configuration of a gossip node, whose overlay must not split without a fault.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function resolveNodeSampling(options: PeerSamplingOptions = {}): PeerSamplingConfig {
+  const config = resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options });
+  if (config.viewSize >= MIN_HEALING_VIEW_SIZE) return config;
+  return { ...config, healing: 0, swapping: config.exchangeSize };
 }
 
 type PresetDefaults = Omit<

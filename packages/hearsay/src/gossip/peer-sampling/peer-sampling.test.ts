@@ -10,7 +10,7 @@ import type {
   TenantInput,
 } from "../../core/kernel/index.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
-import { resolvePeerSamplingConfig, SAMPLING_PRESETS } from "./config.ts";
+import { resolveNodeSampling, resolvePeerSamplingConfig, SAMPLING_PRESETS } from "./config.ts";
 import type { PeerSamplingOptions } from "./config.ts";
 import { PeerSampling } from "./peer-sampling.ts";
 import type { PeerSamplingCommand } from "./peer-sampling.ts";
@@ -566,4 +566,24 @@ test("a preset adapts H and S to the options that are given", () => {
   const cyclon = resolvePeerSamplingConfig({ preset: "cyclon", viewSize: 30, exchangeSize: 8 });
   expect(cyclon).toMatchObject({ healing: 0, swapping: 8 });
   expect(resolvePeerSamplingConfig({ exchangeSize: 8 })).toMatchObject({ healing: 8, swapping: 0 });
+});
+
+describe("the view of a gossip node", () => {
+  test("keeps its old entries that it has not sent, if it is small", () => {
+    const options = { viewSize: 4, exchangeSize: 3, healing: 2, maxAge: OLDEST };
+    const bench = new Bench(resolveNodeSampling(options));
+    bench.join("abcd");
+    const { to, request: asked } = bench.cycle();
+    const sent = new Set(asked.entries.map(({ name }) => name));
+    const entries = ["x", "y"].map((name) => Object.assign(entry(name), { age: 0 }));
+    bench.hears(to, { type: "sampleReply", number: asked.number, entries });
+    expect(bench.view).toEqual([..."abcdxy"].filter((name) => !sent.has(name)));
+  });
+
+  test.for([
+    [19, { healing: 0, swapping: 9 }],
+    [20, { healing: 10, swapping: 0 }],
+  ] as const)("with %i entries has %j", ([viewSize, expected]) => {
+    expect(resolveNodeSampling({ viewSize })).toMatchObject(expected);
+  });
 });

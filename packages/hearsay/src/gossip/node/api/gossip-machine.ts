@@ -50,7 +50,7 @@ import {
   resolveNodeHyParView,
   ZoneBias,
 } from "../../hyparview/index.ts";
-import { GOSSIP_SAMPLING, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
+import { resolveNodeSampling, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
 import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
 import { KnownPeers, MemberNodes, PeerFinder } from "../../peer-finder/index.ts";
 import type { HyParViewConfig } from "../../hyparview/index.ts";
@@ -166,7 +166,7 @@ export function gossipConfigs(
     zone: options.zone,
     hyparview: resolveNodeHyParView({ ...GOSSIP_HYPARVIEW, ...options.hyparview }),
     plumtree: resolvePlumtreeConfig({ ...GOSSIP_PLUMTREE, ...options.plumtree }),
-    sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
+    sampling: resolveNodeSampling(options.sampling),
     rumor: resolveRumorConfig({
       packetBytes: namedBytes,
       ...GOSSIP_RUMOR,
