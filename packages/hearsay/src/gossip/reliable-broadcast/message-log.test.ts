@@ -225,7 +225,8 @@ describe("up to a cutoff", () => {
       node.gossip("p", 1, 10);
       node.gossip("p", 2, START);
       expect(node.machine.log.summary(10, cutoff).old?.count).toBe(count);
-      const { all } = node.receive(summaryOf({ horizon: 10, cutoff, recent: NO_TALLY }));
+      const older = summaryOf({ horizon: 10, cutoff, recent: NO_TALLY, startStamp: 1 });
+      const { all } = node.receive(older);
       expect(all).toHaveLength(count === undefined ? 0 : 1);
     },
   );

@@ -288,6 +288,28 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
     expect(tallyOf(successor().close().only("summary"))).toEqual(TALLY);
   });
 
+  test("a newcomer's answer to it neither replaces it nor becomes a tally", () => {
+    const [closing, other] = [successor(), successor()];
+    // Each newcomer has fetched a part of the forgotten messages from a peer that still had them.
+    const whole = agedNode([1, 2, 3]).summary();
+    for (const node of [closing, other]) {
+      node.gossip("recent", 1, HORIZON + 10);
+      node.gossip("old", 1, HORIZON);
+    }
+    other.gossip("old", 2, HORIZON);
+    closing.receive(whole);
+    const answer = other.receive(closing.close().sent("summary")[0]!).only("summary");
+    expect(answer).toMatchObject({ horizon: HORIZON, old: NO_TALLY, isFinal: false });
+    expect(closing.receive(answer).all).toEqual([]);
+
+    const heir = successor();
+    for (const summary of [whole, answer]) heir.receive(summary);
+    expect(tallyOf(heir.close().only("summary"))).toEqual(tallyOf(whole));
+    const outputs = agedNode([1, 2, 3], { maxOrigins: 2 }).receive(answer);
+    expect(outputs.missed).toEqual([]);
+    expect(outputs.only("summary")).toMatchObject({ old: whole.old, isFinal: true });
+  });
+
   test("a newcomer that closes does not combine it with its own records", () => {
     const node = successor();
     node.gossip("resumed", 1, START + 6000);

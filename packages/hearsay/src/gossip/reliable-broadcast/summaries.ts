@@ -15,7 +15,7 @@ import type { Comparisons, Period } from "./comparison.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
 import type { Obligations } from "./obligations.ts";
-import { compareTallies, minus } from "./tally.ts";
+import { compareTallies, minus, NO_TALLY } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 import type { SummaryMessage } from "./wire.ts";
 
@@ -97,7 +97,8 @@ export class SummaryExchange {
     const { horizon, cutoff } = theirs;
     this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
     const isLatest = horizon > log.horizon && horizon >= (this.legacy?.horizon ?? 0);
-    if (isLatest && horizon < clock.startStamp && theirs.old !== undefined) {
+    const hasTally = theirs.old !== undefined && !asksForTally(theirs);
+    if (isLatest && horizon < clock.startStamp && hasTally) {
       this.legacy = theirs;
       this.legacyAt = context.now;
     }
@@ -157,6 +158,10 @@ export class SummaryExchange {
     const { log } = this.#shared;
     const { horizon, startStamp, isFinal } = theirs;
     if (theirs.old === undefined) return;
+    // A newcomer that has not reached this horizon has only a part of the tally. If other newcomers
+    // took that part for the whole, the older nodes would not recognize it, and report a loss.
+    const isPartial = horizon > log.horizon && this.#startStamp() > horizon;
+    if (isPartial && asksForTally(theirs)) return;
     const order = compareTallies(old, theirs.old);
     if (order > 0) {
       // A recently started peer is normally exempt from the check. But if it has forgotten more
@@ -167,7 +172,10 @@ export class SummaryExchange {
       return this.#send(peer, { ...this.#summaryOf(theirs, context), isFinal: true }, context);
     }
     if (order < 0) {
-      if (!isFinal) return this.#send(peer, this.#summaryOf(theirs, context), context);
+      if (!isFinal) {
+        const own = this.#summaryOf(theirs, context);
+        return this.#send(peer, isPartial ? { ...own, old: NO_TALLY } : own, context);
+      }
       this.#losses.suspect(horizon, "", context);
       log.adopt(horizon, minus(theirs.old, old));
       // The peer has not checked this node's tally, so the new tally may lack some of its messages.
@@ -209,4 +217,9 @@ export class SummaryExchange {
     if (this.#isLinked) effects.sendLinked(peer, summary);
     else effects.send(peer, summary);
   }
+}
+
+/** Whether the sender is a newcomer that has no tally for this horizon, and wants the receiver's. */
+function asksForTally({ old, startStamp, horizon }: SummaryMessage): boolean {
+  return startStamp > horizon && old !== undefined && compareTallies(old, NO_TALLY) === 0;
 }
