@@ -28,7 +28,7 @@ test.for([0, GREATEST_STAMP / 2 + 1])("a seed's time of %i is ignored", (time) =
 test.for<[string, [ticks: number, askedAt: number, answeredAt: number][], number]>([
   ["stays if the seed's time is consistent with the host's clock", [[15, 100, 200]], 0],
   ["follows a seed that is ahead", [[500, 100, 195]], 480],
-  ["follows a seed that is behind", [[-500, 100, 200]], -510],
+  ["follows a seed that is behind, to the earliest possible time", [[-500, 100, 200]], -520],
   [
     "follows the latest of the seeds that were asked together",
     [

@@ -7,16 +7,26 @@
  * @see Kulkarni et al. 2014, Logical Physical Clocks
  * @module
  */
-import { NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
+import { NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { GREATEST_STAMP } from "../broadcast/publication.ts";
+import { NO_LAGS, publishedAt, withLag } from "./clock-lags.ts";
+import type { ClockLag, ClockLags } from "./clock-lags.ts";
 
 /** The resolution of a stamp. Messages can share a batch only if they have the same stamp. */
 export const TICK_MS = 10;
+/** Latency alone causes smaller jumps. */
+export const LEAST_LAG_TICKS: number = RESPONSE_MS / TICK_MS;
+/** A jump falls short by the time that the peer's reading was in transit. */
+const TRANSIT_TICKS = ROUND_TRIP_MS / TICK_MS;
 
 export class ClusterClock {
-  /** The stamp at which this node started. Messages with a lower stamp count as history. */
-  startStamp: number;
+  /** The jumps of the cluster's clocks that this node knows of. Summaries spread them. */
+  lags: ClockLags = NO_LAGS;
+  /** This node's start on the clock of its host or of its first peers. */
+  private placedStart: number;
+  /** This node's start on the slowest clock that has stamped a message since. */
+  private laggingStart: number = Infinity;
   private offsetMs: number;
   private synchronizedAt: Instant = NEVER;
   readonly #startedAt: Instant;
@@ -24,7 +34,12 @@ export class ClusterClock {
   constructor(wallMs: number, startedAt: Instant) {
     this.offsetMs = Math.max(wallMs, TICK_MS) - startedAt;
     this.#startedAt = startedAt;
-    this.startStamp = this.stampAt(startedAt);
+    this.placedStart = this.stampAt(startedAt);
+  }
+
+  /** The stamp at which this node started. Messages with a lower stamp count as history. */
+  get startStamp(): number {
+    return Math.min(this.placedStart, this.laggingStart);
   }
 
   stampAt(at: number): number {
@@ -43,7 +58,18 @@ export class ClusterClock {
     if (askedAt !== undefined) this.#placeStart(stamp, now, askedAt);
     const jump = Math.max(0, stamp - this.stampAt(now));
     this.offsetMs += jump * TICK_MS;
+    if (jump >= LEAST_LAG_TICKS && this.lags.length > 0)
+      this.lags = this.lags.map((lag) => ({ stamp: lag.stamp, ticks: lag.ticks + jump }));
     return jump;
+  }
+
+  /** Moves `startStamp` back if the message of this lag was published after this node's start. */
+  addLag(lag: ClockLag, now: Instant): void {
+    if (publishedAt(lag) > this.stampAt(now)) return;
+    this.lags = withLag(this.lags, lag);
+    const start = this.stampAt(this.#startedAt) - TRANSIT_TICKS;
+    if (publishedAt(lag) >= start)
+      this.laggingStart = Math.min(this.laggingStart, start - lag.ticks);
   }
 
   /**
@@ -57,9 +83,10 @@ export class ClusterClock {
       stamp - Math.ceil((at - this.#startedAt) / TICK_MS);
     if (this.synchronizedAt === NEVER) {
       this.synchronizedAt = now;
-      this.startStamp = Math.min(this.startStamp, startIfReadAt(askedAt));
+      // Take the earliest possible start, because a later start would hide losses.
+      if (this.placedStart > startIfReadAt(askedAt)) this.placedStart = startIfReadAt(now);
     }
     if (askedAt <= this.synchronizedAt && now - this.synchronizedAt <= RESPONSE_MS)
-      this.startStamp = Math.max(this.startStamp, startIfReadAt(now));
+      this.placedStart = Math.max(this.placedStart, startIfReadAt(now));
   }
 }

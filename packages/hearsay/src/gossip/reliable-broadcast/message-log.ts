@@ -88,6 +88,11 @@ export class MessageLog {
     return this.records.values();
   }
 
+  /** The latest stamp of any settled message, or 0. */
+  get latestStamp(): number {
+    return this.records.values().reduce((max, { stamp }) => Math.max(max, stamp), this.horizon);
+  }
+
   find(origin: string, epoch: number): PublisherRecord | undefined {
     return this.records.get(publisherKey(origin, epoch));
   }

@@ -54,7 +54,8 @@ import { entryOf } from "../overlay/index.ts";
 import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import { QuietRounds } from "../repair/quiet-rounds.ts";
-import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
+import type { ClockLag } from "./clock-lags.ts";
+import { ClusterClock, LEAST_LAG_TICKS, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { PacedBroadcast, RepairContext, RepairState } from "./context.ts";
 import { markOf } from "./eviction-marks.ts";
@@ -72,7 +73,7 @@ import type { PublisherRecord } from "./publisher-record.ts";
 import { SummaryExchange } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
-import type { ReliableMessage } from "./wire.ts";
+import type { ReliableMessage, SummaryMessage } from "./wire.ts";
 
 export interface ReliableBroadcastOptions extends HandOverOptions {
   /** The origin id of this process, which is unique. */
@@ -324,11 +325,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     switch (message.type) {
       case "summary":
         if (message.isPaced === true && carrier === "link") this.#shared.paced?.pace(peer);
-        this.#meet(message.time, context);
-        if ((message.time - message.startStamp) * TICK_MS >= this.#options.repair.intervalMs) {
-          this.roundsWithoutSummary = 0;
-        }
-        return this.#summaries.onSummary(message, peer, context);
+        return this.#onSummary(message, peer, context);
       case "compare":
         return effects.sendLinked(peer, differencesTo(message, this.#shared));
       case "differences":
@@ -348,6 +345,20 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       default:
         assertNever(message);
     }
+  }
+
+  #onSummary(summary: SummaryMessage, peer: PeerId, context: RepairContext): void {
+    const { time, startStamp, lags = [] } = summary;
+    const before = this.clock.lags;
+    this.#meet(time, context);
+    // The peer must know of this node's jump before it learns which messages this node has evicted.
+    if (this.clock.lags !== before)
+      this.#summaries.begin(peer, context.now - IN_FLIGHT_MS, context);
+    for (const lag of lags) this.#addLag(lag, context.now);
+    if ((time - startStamp) * TICK_MS >= this.#options.repair.intervalMs) {
+      this.roundsWithoutSummary = 0;
+    }
+    this.#summaries.onSummary(summary, peer, context);
   }
 
   #onTimeout(context: RepairContext): void {
@@ -451,7 +462,19 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
 
   #observe(time: number, { now }: RepairContext, askedAt: Instant | undefined): void {
     const jump = this.clock.observe(time, now, askedAt);
-    if (this.isIsolated) this.log.own.postpone(jump);
+    if (this.isIsolated) return this.log.own.postpone(jump);
+    if (jump < LEAST_LAG_TICKS) return;
+    const stamp = Math.min(this.log.latestStamp, this.clock.stampAt(now) - jump);
+    if (stamp > 0) this.#addLag({ stamp, ticks: jump }, now);
+  }
+
+  #addLag(lag: ClockLag, now: Instant): void {
+    const { lags, startStamp } = this.clock;
+    this.clock.addLag(lag, now);
+    if (this.clock.lags !== lags) this.quiet?.restart(now);
+    if (this.clock.startStamp === startStamp) return;
+    // The messages that this node took for history may have been published after its start.
+    for (const record of this.log.all) record.lastOfHistory = 0;
   }
 
   /** Makes the inner protocol use the log instead of its own numbering and duplicate detection. */

@@ -85,6 +85,7 @@ export class SummaryExchange {
       time: own.time,
       lostUntil: own.lostUntil,
       isPaced: own.isPaced,
+      lags: own.lags,
       isFinal: false,
     };
     // On a link, the summary arrives before the offer whose receipt lets this node exit.
@@ -119,7 +120,7 @@ export class SummaryExchange {
     }
     this.#obligations.expireSpread(cutoff, context.now);
     const isLegacyDue = context.now - this.legacyAt >= LEGACY_WAIT_MS;
-    if (isLegacyDue && horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy())
+    if (isLegacyDue && horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy(context))
       return this.begin(peer, context.now - IN_FLIGHT_MS, context);
     if (old !== undefined) this.#compareOld(old, theirs, peer, context);
   }
@@ -128,12 +129,14 @@ export class SummaryExchange {
    * Adopts the tally of the stored summary, and returns whether this node's tally has grown. This
    * happens as late as possible, because messages from before the horizon can no longer be fetched.
    */
-  #adoptLegacy(): boolean {
+  #adoptLegacy(context: RepairContext): boolean {
     const { log } = this.#shared;
     const { legacy } = this;
     const missing = this.#missingFromLegacy();
     this.legacy = undefined;
     if (legacy === undefined || missing === undefined) return false;
+    // This node's start may have moved before the horizon since the summary was stored.
+    this.#losses.suspect(legacy.horizon, "", context);
     log.adopt(legacy.horizon, missing);
     log.dropEarlierTallies();
     return true;
@@ -209,6 +212,7 @@ export class SummaryExchange {
       lostUntil: this.#losses.lostUntil,
       isFinal: false,
       isPaced: this.#shared.paced === undefined ? undefined : true,
+      lags: clock.lags.length === 0 ? undefined : clock.lags,
       ...log.summary(horizon, cutoff),
     };
   }

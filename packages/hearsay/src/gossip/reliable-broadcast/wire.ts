@@ -3,7 +3,7 @@
  * spreads the broadcasts.
  *
  *     summary       08 id e4 [time, cutoff, horizon, recent, old, start, lost until, final,
- *                             paced?]
+ *                             paced?, [[stamp, ticks], …]?]
  *     compare       08 id e5 [ticket, horizon, cutoff, [[from, to, count, hash], …]]
  *     differences   08 id e6 [ticket, [[from, to, count, hash], …], [row, …]]
  *     fetch         08 id e7 [ticket, urgent, busy, [[origin, epoch, ranges], …]]
@@ -36,6 +36,8 @@ import {
   PUBLICATION_ID_FIELDS,
 } from "../broadcast/publication.ts";
 import type { Publication } from "../broadcast/publication.ts";
+import { MAX_CLOCK_LAGS } from "./clock-lags.ts";
+import type { ClockLag, ClockLags } from "./clock-lags.ts";
 import { MAX_MARKS, NO_MARKS, withMarksOf } from "./eviction-marks.ts";
 import type { EvictionMark, EvictionMarks } from "./eviction-marks.ts";
 import type { LogSummary } from "./message-log.ts";
@@ -82,6 +84,8 @@ export interface SummaryMessage extends LogSummary {
   readonly isFinal: boolean;
   /** Whether the sender answers Plumtree's checkpoints. Version 0.8 would close the link instead. */
   readonly isPaced?: boolean | undefined;
+  /** The messages whose stamps lag behind `time`. Version 0.8 neither sends nor reads them. */
+  readonly lags?: ClockLags | undefined;
 }
 
 /** The tally of the publishers whose position is at least `from` and less than `to`. */
@@ -185,6 +189,7 @@ const SELECTION_FIELDS = {
   epoch: PUBLICATION_ID_FIELDS.epoch,
   numbers: ranges(),
 };
+const LAG = record<ClockLag>({ stamp: stamp(), ticks: stamp() });
 const MARK = record<EvictionMark>({
   first: uint32(),
   last: uint32(),
@@ -227,9 +232,10 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
         lostUntil: stamp(),
         isFinal: bool(),
         isPaced: optional(bool()),
+        lags: optional(list(LAG, MAX_CLOCK_LAGS)),
       },
       undefined,
-      1,
+      2,
     ),
     channelMessage<Compare>(channel, 0xe5, "compare", {
       ticket,
