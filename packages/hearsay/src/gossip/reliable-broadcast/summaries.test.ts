@@ -1,7 +1,16 @@
 /** When a node sends summaries, and what it concludes from a peer's summary. */
 import { describe, expect, test } from "vitest";
+import { markOf } from "./eviction-marks.ts";
 import { NO_TALLY } from "./tally.ts";
-import { agedNode, HORIZON, ScriptedNode, START, summaryOf, upTo } from "./test/scripted-node.ts";
+import {
+  agedNode,
+  HORIZON,
+  rowOf,
+  ScriptedNode,
+  START,
+  summaryOf,
+  upTo,
+} from "./test/scripted-node.ts";
 import type { SummaryMessage } from "./wire.ts";
 
 describe("a node sends a summary", () => {
@@ -212,6 +221,15 @@ describe("if only the forgotten messages differ", () => {
     const summary = { ...agedNode([3]).summary(), startStamp: HORIZON + 1 };
     const node = agedNode([1, 2], { maxOrigins: 2 });
     expect(node.receive(summary).missed).toEqual(["some of anyone"]);
+  });
+
+  test("a node first reports the exact losses that it knows of, after which the tallies agree", () => {
+    const [node, peer] = [agedNode([1], { maxOrigins: 2 }), agedNode([1, 2, 3])];
+    node.offer([rowOf("old", [1, 3], HORIZON, markOf(1, 3, HORIZON))]);
+    expect(node.receive(peer.summary()).all).toEqual([]);
+    expect(node.receive({ ...peer.summary(), isFinal: true }).all).toEqual([]);
+    expect(node.runUntil(70_000).missed).toEqual(["2 of old"]);
+    expect(node.receive(peer.summary()).all).toEqual([]);
   });
 
   test("nothing follows while the peer's tally is unknown", () => {

@@ -119,6 +119,8 @@ export class SummaryExchange {
       return;
     }
     this.#obligations.expireSpread(cutoff, context.now);
+    // The tally lacks the losses that wait to be reported, so the peer would not recognize it.
+    if (this.#losses.pendingStamp <= horizon) return;
     const isLegacyDue = context.now - this.legacyAt >= LEGACY_WAIT_MS;
     if (isLegacyDue && horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy(context))
       return this.begin(peer, context.now - IN_FLIGHT_MS, context);
