@@ -249,6 +249,25 @@ describe("a ready node that loses its last peer when a seed closes", () => {
   });
 });
 
+describe("a starting node whose seed closes before either is ready", () => {
+  const withoutSeed = () => {
+    const node = new ScriptedFinder("seeds", [1], all({ phase: PHASE.searching })).run(10);
+    node.set({ behaviour: all("refused") }).askedBy(1, { departures: [departure(1)] });
+    return node.run(5000);
+  };
+
+  test("does not report a restart", () => {
+    const node = withoutSeed();
+    expect(node.machine.isReady).toBe(false);
+    node.set({ behaviour: all({ run: 77 }) }).run(MINUTE_MS);
+    expect([node.machine.isReady, node.timesOf("unanswered")]).toEqual([true, []]);
+  });
+
+  test("reports a seed that stays closed", () => {
+    expect(withoutSeed().run(7000).timesOf("unanswered")).toHaveLength(1);
+  });
+});
+
 test("a closing node that names no map does not answer as ready", () => {
   expect(joined().command({ type: "close" }).askedBy(9).phase).toBe(PHASE.searching);
 });

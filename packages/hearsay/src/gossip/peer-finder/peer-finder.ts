@@ -291,7 +291,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     if (formation.isListAbsent || hasSkipped || round.hasMetReady) this.#delayedReportAt = NEVER;
     // A departure is no evidence that an address has failed. The next process may be starting, or
     // its answer may be in flight, because a ready node does not wait for closed seeds.
-    else if (this.isReady && round.outcomes.has("closed"))
+    else if (round.outcomes.has("closed"))
       this.#delayedReportAt = Math.min(this.#delayedReportAt, now + REPORT_MS);
     else this.#report(round, waitMs, context);
   }
