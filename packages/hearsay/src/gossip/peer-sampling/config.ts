@@ -19,6 +19,7 @@ import {
   checkInteger,
   HOUR_MS,
   option,
+  optionError,
   optionTable,
   RESPONSE_MS,
 } from "../../core/kernel/index.ts";
@@ -38,8 +39,8 @@ export type SamplingPreset = (typeof SAMPLING_PRESETS)[number];
  */
 export interface PeerSamplingConfig {
   /**
-   * The number of entries in a view (c). Below 20, a gossip node uses `healing: 0` and swaps all
-   * entries that it sends, because small views can split otherwise.
+   * The number of entries in a view (c). Small views can split, so a gossip node refuses less than
+   * 4, and below 20 it uses `healing: 0` and swaps all entries that it sends.
    * @default 30; 35 with `cyclon`
    */
   readonly viewSize: number;
@@ -173,6 +174,8 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
  * dropping them, which keeps the overlay connected.
  */
 const MIN_HEALING_VIEW_SIZE = 20;
+/** Smaller views split even if the nodes swap their entries. */
+const MIN_NODE_VIEW_SIZE = 4;
 
 /**
  * Returns the configuration of a gossip node, whose overlay must not split without a fault.
@@ -180,6 +183,10 @@ const MIN_HEALING_VIEW_SIZE = 20;
  */
 export function resolveNodeSampling(options: PeerSamplingOptions = {}): PeerSamplingConfig {
   const config = resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options });
+  if (config.viewSize < MIN_NODE_VIEW_SIZE) {
+    const expected = `at least ${MIN_NODE_VIEW_SIZE}, because an overlay with smaller views can split`;
+    throw optionError("sampling.viewSize", expected, config.viewSize);
+  }
   if (config.viewSize >= MIN_HEALING_VIEW_SIZE) return config;
   return { ...config, healing: 0, swapping: config.exchangeSize };
 }

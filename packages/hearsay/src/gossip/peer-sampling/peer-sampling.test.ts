@@ -580,6 +580,10 @@ describe("the view of a gossip node", () => {
     expect(bench.view).toEqual([..."abcdxy"].filter((name) => !sent.has(name)));
   });
 
+  test("has at least four entries", () => {
+    expect(() => resolveNodeSampling({ viewSize: 3 })).toThrow("viewSize: expected at least 4");
+  });
+
   test.for([
     [19, { healing: 0, swapping: 9 }],
     [20, { healing: 10, swapping: 0 }],
