@@ -1,5 +1,5 @@
 /**
- * Makes `docs/api.md` of the classes that programs use, their documentation, and the declarations of events and errors.
+ * Makes `docs/api.md` of the classes that programs use, their documentation, and the declarations of events.
  * `npx vitest run reference -u` writes it anew.
  * @module
  */
@@ -53,13 +53,13 @@ const GROUPS: readonly Group[] = [
   {
     title: "Set",
     intro:
-      "`node.set(name)`. It also has `ready`, `watch`, `changes`, `view` and `close` of a map.",
+      "`node.set(name)`. It also has `ready`, `watch`, `changes`, `view`, `close` and `destroy` of a map.",
     from: [["gossip/maps/api/set.ts", "ReplicatedSet"]],
   },
   {
     title: "Counter",
     intro:
-      "`node.counter(name)`. It also has `ready`, `watch`, `changes`, `view` and `close` of a map.",
+      "`node.counter(name)`. It also has `ready`, `watch`, `changes`, `view`, `close` and `destroy` of a map.",
     from: [["gossip/maps/api/counter.ts", "ReplicatedCounter"]],
   },
   {
@@ -151,16 +151,34 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
 }
 
+/** The comments repeat these facts for editors, but the page states them once, at its top. */
+const DATES_BECOME_STRINGS = /`Date`|z\.coerce\.date/;
+const USUAL_ERRORS = /(?:^|, )`ERR_(?:OPTION|STATE)`(?=$|, `)/g;
+
+function descriptionOf({ meaning, throws }: DocumentedMethod): string {
+  const sentences = meaning.replace(" @advanced", "").split(/(?<=\.)\s+(?=[A-Z`])/);
+  if (`${meaning} ${throws}`.includes("@advanced")) return `${sentences[0]}<br>_Advanced._`;
+  const text = sentences.filter((sentence) => !DATES_BECOME_STRINGS.test(sentence)).join(" ");
+  const errors = throws
+    .split("; ")
+    .map((clause) => clause.replaceAll(USUAL_ERRORS, "").replace(/^, /, ""))
+    .filter((clause) => clause !== "");
+  return errors.length === 0 ? text : `${text}<br>_Throws_ ${errors.join("; ")}`;
+}
+
+const nameOf = ({ call }: DocumentedMethod): string => call.replace(/\(.*/, "");
+
 function section({ title, intro, from }: Group): string {
   const methods = from
-    .flatMap(([path, name]) => methodsOf(`hearsay/src/${path}`, name))
+    // The last overload of a method is the general one.
+    .flatMap(([path, name]) => {
+      const declared = methodsOf(`hearsay/src/${path}`, name);
+      return Array.from(new Map(declared.map((method) => [nameOf(method), method])).values());
+    })
     // A class comes before its base class, so an override hides the inherited method.
-    .filter(({ call }, i, all) => all.findIndex((other) => other.call === call) === i);
+    .filter((method, i, all) => all.findIndex((other) => nameOf(other) === nameOf(method)) === i);
   expect(methods.length, `${title} needs documented methods`).toBeGreaterThan(0);
-  const rows = methods.map(({ call, meaning, throws }: DocumentedMethod) => {
-    const does = throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`;
-    return [`\`${call}\``, does.replace(" @advanced", "<br>_Advanced._")];
-  });
+  const rows = methods.map((method) => [`\`${method.call}\``, descriptionOf(method)]);
   return [`## ${title}`, intro, table(["call", "description"], rows)].join("\n\n");
 }
 
@@ -179,19 +197,18 @@ function eventRows(): string[][] {
   });
 }
 
-function errorRows(): string[][] {
+test("each error code has a comment for editors", () => {
   const codes = unionMembersOf("hearsay/src/core/kernel/errors.ts", "ErrorCode");
-  const present = codes.filter(({ meaning }) => !meaning.startsWith("Deprecated"));
-  return present.map(({ type, meaning }) => {
-    expect(meaning, `${type} needs a comment`).not.toBe("");
-    return [`\`${type}\``, meaning];
-  });
-}
+  expect(codes.length).toBeGreaterThan(0);
+  expect(codes.filter(({ meaning }) => meaning === "")).toEqual([]);
+});
 
 test("docs/api.md is made from the sources", async () => {
   const page = `# Methods, events and errors
 
-This page describes the classes that most programs use. The documentation site (\`npm run site\`) lists every public name with its types under "API". [Options](options.md) are on a separate page. This page is generated: \`npx vitest run reference -u\`.
+This page is generated from the doc comments (\`npx vitest run reference -u\`). Your editor and the documentation site (\`npm run site\`) have the types, and the full descriptions of _advanced_ calls. [Options](options.md) are on a separate page.
+
+Besides the errors listed here, a call can throw \`ERR_OPTION\` for an invalid argument, and \`ERR_STATE\` if its node is not running or its object is closed. Values are JSON by default, so a \`Date\` arrives as a string unless a [schema](guides/development.md#types-and-validation) revives it. Requests and channels send bytes unchanged.
 
 ${GROUPS.map(section).join("\n\n")}
 
@@ -203,9 +220,7 @@ ${table(["event", "fields", "when"], eventRows())}
 
 ## Errors
 
-Every error is a \`HearsayError\` with a stable \`code\`. If an option or argument is invalid, the fields \`option\`, \`expected\` and \`received\` have the details.
-
-${table(["code", "cause and remedy"], errorRows())}
+Every error is a \`HearsayError\` with a stable \`code\`, and [Troubleshooting](troubleshooting.md) has the cause and remedy of each code. If an option or argument is invalid, the fields \`option\`, \`expected\` and \`received\` have the details.
 `;
   await expect(page).toMatchFileSnapshot(
     fileURLToPath(new URL("../../../../docs/api.md", import.meta.url)),

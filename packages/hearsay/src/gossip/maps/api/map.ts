@@ -352,10 +352,10 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * Closes the map on this node, which ends its iterators and watchers and frees its memory.
-   * Earlier writes complete first, and other replicas keep their copies. The promise resolves when
-   * another live replica has all of this replica's data, or else the node emits `trouble`. You can
-   * open the map again later.
+   * Closes the map on this node, which ends its iterators and watchers. Earlier writes complete
+   * first. The data stays in the cluster, and you can open the map again later. The promise resolves
+   * when another live replica, or a spare replica on this node, has all of the data, or else the
+   * node emits `trouble`.
    * @throws HearsayError `ERR_OPTION`
    */
   override close(options: CloseOptions = {}): Promise<void> {

@@ -167,8 +167,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /**
    * Resolves when this node has a complete copy, or when every live member has confirmed that it
-   * has no copy. From then on, this node receives each write immediately. You can read and write
-   * before the promise resolves.
+   * has no copy. From then on, this node receives each write immediately. You can write before the
+   * promise resolves, but reads can miss data until then.
    *
    * If this node's memory is full, or the last replica is lost or unreachable, the promise resolves
    * with a partial copy and the node emits `trouble`.
