@@ -40,7 +40,10 @@ export const addRing: AddCommand = (program, context) => {
     "succeed for only the first call with this key, on any machine",
   );
   addOptions(once, ringOptions("the policy of the open ring, or else majority"))
-    .option("--ttl-ms <ms>", "the key expires after three times this duration (default: 300000)")
+    .option(
+      "--ttl-ms <ms>",
+      "the key expires after three times this duration (default: 300000, but a database keeps the key for three days)",
+    )
     .option("--timeout <seconds>", "how long to wait while the ring is unavailable (default: 10)")
     .option("--json", "print JSON")
     .addHelpText("after", ONCE_HELP)

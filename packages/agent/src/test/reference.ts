@@ -18,25 +18,32 @@ import { openApiDocument } from "../http/openapi.ts";
 import type { RouteErrorCode } from "../http/server/route.ts";
 import { FAKE_STATS, FakeNode } from "./fake-node.ts";
 
+type Option = Command["options"][number];
+
+/** An option of fewer commands is easier to read in each command's own table. */
+const MIN_SHARING_COMMANDS = 3;
+
 export async function referencePage(): Promise<string> {
+  const commands = await ownCommands();
+  const shared = sharedOptions(commands);
   const sections = [
     "# Agent reference",
-    "All commands, options, routes and metrics. This page is generated: `npx vitest run reference -u`. [The agent](agent.md) explains them with examples.",
+    "This page lists all commands, options, routes and metrics; [the agent's page](agent.md) has examples. It is generated: `npx vitest run reference -u`.",
     "## Commands",
-    "Commands that talk to an agent also take `--http`, `--http-token` and `--http-token-file`, which select the agent. `--json` prints JSON; only `agent`, `demo` and `decode` do not have it.",
-    ...(await commandSections()),
+    `Commands that talk to an agent also take \`--http\`, \`--http-token\` and \`--http-token-file\`, which select the agent. \`--json\` prints JSON, except in ${withoutJson(commands)}.`,
+    ...commands.flatMap((command) => commandSection(command, shared)),
+    "### Shared options",
+    optionsTable([...shared.values()]),
+    "### Simulator and experiments",
+    "These commands are in the optional package `@hearsay/lab`. `hearsay COMMAND --help` lists their options.",
+    labTable(),
     "## Exit status",
     fence(EXIT_HELP),
     "## Options of the agent",
-    "A flag overrides its variable, and a variable overrides the file that `--config` names. A variable takes a list separated by commas.",
-    table(
-      ["Flag", "Variable", "In the file", "Meaning"],
-      AGENT_OPTIONS.map(({ flags, variable, key, description }) => {
-        return [code(flags), code(variable), key === "config" ? "" : code(key), description];
-      }),
-    ),
+    "A flag overrides its variable, and a variable overrides the file that `--config` names. In that file, an option has the name of its flag in camelCase, such as `httpTokenFile`.",
+    agentOptionsTable(),
     "## HTTP routes",
-    "Schemas of requests and responses are in [openapi.json](openapi.json), which the agent serves at `/openapi.json`.",
+    "The schemas and error codes of each route are in [openapi.json](openapi.json), which the agent serves at `/openapi.json`.",
     ...(await routeSections()),
     "## Metrics",
     "`GET /metrics` returns these in the text format of Prometheus.",
@@ -47,45 +54,92 @@ export async function referencePage(): Promise<string> {
   return `${sections.join("\n\n")}\n`;
 }
 
-async function commandSections(): Promise<string[]> {
+/** The commands that this package implements, with each group replaced by its subcommands. */
+async function ownCommands(): Promise<Command[]> {
   const program = new Command("hearsay").enablePositionalOptions();
   const context = new CommandContext(new MemoryTerminal(), () => {});
   for (const add of await loadCommands([])) add(program, context);
-  const own = program.commands.filter((command) => !Object.hasOwn(LAB_COMMANDS, command.name()));
-  const lab = Object.values(LAB_COMMANDS).map(({ usage, description }) => {
-    return [code(`hearsay ${usage}`), description];
-  });
-  return [
-    ...own.flatMap((command) => commandSection(command, "hearsay")),
-    "### Simulator and experiments",
-    "These commands are in the optional package `@hearsay/lab`. `hearsay COMMAND --help` lists their options.",
-    table(["Command", "Description"], lab),
-  ];
+  return program.commands
+    .filter((command) => !Object.hasOwn(LAB_COMMANDS, command.name()))
+    .flatMap(leavesOf);
 }
 
-/** A command, or each of its subcommands. */
-function commandSection(command: Command, parent: string): string[] {
-  const name = `${parent} ${command.name()}`;
-  if (command.commands.length > 0) {
-    return command.commands.flatMap((subcommand) => commandSection(subcommand, name));
-  }
+function leavesOf(command: Command): Command[] {
+  return command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf);
+}
+
+/** Returns the words that select a command, such as `kv get`. */
+function nameOf(command: Command): string {
+  const { parent } = command;
+  return parent?.parent ? `${nameOf(parent)} ${command.name()}` : command.name();
+}
+
+function withoutJson(commands: readonly Command[]): string {
+  const names = commands
+    .filter(({ options }) => !options.some(({ long }) => long === "--json"))
+    .map((command) => code(nameOf(command)));
+  return new Intl.ListFormat("en-GB").format(names);
+}
+
+/** A command's options, except those that the page's introduction or a later section explains. */
+function optionsOf(command: Command): Option[] {
+  if (command.name() === "agent") return [];
+  return command.options.filter(({ flags, description }) => {
+    return description !== "print JSON" && !CLIENT_OPTIONS.some((one) => one.flags === flags);
+  });
+}
+
+/** The options that enough commands describe in the same words, by their flags. */
+function sharedOptions(commands: readonly Command[]): Map<string, Option> {
+  const all = commands.flatMap(optionsOf);
+  const shared = all.filter((option) => {
+    return all.filter((other) => isSame(option, other)).length >= MIN_SHARING_COMMANDS;
+  });
+  return new Map(shared.map((option) => [option.flags, option]));
+}
+
+function isSame(option: Option, other: Option | undefined): boolean {
+  return option.flags === other?.flags && option.description === other.description;
+}
+
+function commandSection(command: Command, shared: ReadonlyMap<string, Option>): string[] {
+  const description = command.description();
   const words = command.registeredArguments.map((argument) => {
     const word = `${argument.name()}${argument.variadic ? "..." : ""}`;
     return argument.required ? ` <${word}>` : ` [${word}]`;
   });
-  const shared = new Set<string>(CLIENT_OPTIONS.map(({ flags }) => flags));
-  const options =
-    command.name() === "agent"
-      ? []
-      : command.options
-          .filter(({ flags, description }) => !shared.has(flags) && description !== "print JSON")
-          .map(({ flags, description }) => [code(flags), description]);
+  const { own = [], common = [] } = Object.groupBy(optionsOf(command), (option) => {
+    return isSame(option, shared.get(option.flags)) ? "common" : "own";
+  });
+  const flags = common.map(({ long = "" }) => code(long)).join(", ");
+  const link = flags === "" ? "" : ` [Shared options](#shared-options): ${flags}.`;
   return [
-    `### ${name}`,
-    `\`${name}${words.join("")}\`: ${command.description()}.`,
-    ...(options.length === 0 ? [] : [table(["Option", "Meaning"], options)]),
+    `### ${code(`hearsay ${nameOf(command)}${words.join("")}`)}`,
+    `${description.charAt(0).toUpperCase()}${description.slice(1)}.${link}`,
+    ...(own.length === 0 ? [] : [optionsTable(own)]),
     ...helpTexts(command).map(fence),
   ];
+}
+
+function optionsTable(options: readonly Option[]): string {
+  const rows = options.map(({ flags, description }) => [code(flags), description]);
+  return table(["Option", "Meaning"], rows);
+}
+
+function labTable(): string {
+  const rows = Object.values(LAB_COMMANDS).map(({ usage, description }) => {
+    return [code(`hearsay ${usage}`), description];
+  });
+  return table(["Command", "Description"], rows);
+}
+
+function agentOptionsTable(): string {
+  const rows = AGENT_OPTIONS.map(({ flags, variable, key, description }) => {
+    const flag = `--${key.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`)}`;
+    if (flags.split(" ")[0] !== flag) throw new Error(`the page would misname the option ${key}`);
+    return [code(flags), code(variable), description];
+  });
+  return table(["Flag", "Variable", "Meaning"], rows);
 }
 
 /** What `--help` shows below the options, except for the exit statuses that all commands share. */
@@ -104,17 +158,18 @@ function fence(text: string): string {
 async function routeSections(): Promise<string[]> {
   const { routes } = createApi(new FakeNode());
   const codes = new Set(JSON.stringify(await openApiDocument(routes)).match(/ERR_[A-Z_]+/gu));
+  const byStatus = Map.groupBy([...codes].toSorted(), (one) => statusOf(one as RouteErrorCode));
   return [
     table(
-      ["Route", "Role", "Description", "Errors"],
-      routes.map(({ method, path, role, summary, errors = [] }) => {
-        return [code(`${method} ${path}`), role, summary, errors.map(code).join(" ")];
-      }),
+      ["Route", "Role", "Description"],
+      routes.map(({ method, path, role, summary }) => [code(`${method} ${path}`), role, summary]),
     ),
-    'An error has the JSON `{"error": {"code", "message"}}`. These codes have these statuses:',
+    "The code of an [error](http-api.md#errors) determines its status:",
     table(
-      ["Code", "Status"],
-      [...codes].toSorted().map((one) => [code(one), String(statusOf(one as RouteErrorCode))]),
+      ["Status", "Codes"],
+      [...byStatus]
+        .toSorted(([a], [b]) => a - b)
+        .map(([status, group]) => [String(status), group.map(code).join(", ")]),
     ),
   ];
 }
