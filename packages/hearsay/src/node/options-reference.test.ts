@@ -37,7 +37,7 @@ interface Group {
   readonly from: readonly (readonly [path: string, name: string])[];
   /** What a node uses; without it, the comments name the defaults. */
   readonly defaults?: object;
-  /** Options that a node sets itself. */
+  /** Options that a node sets itself, that have no effect, or that another group explains. */
   readonly without?: readonly string[];
 }
 
@@ -53,8 +53,9 @@ const GROUPS: readonly Group[] = [
   {
     title: "createGossip",
     intro:
-      "A [gossip node](gossip.md) also takes `bind`, `advertise`, `logger`, `seedRetryMs`, and the options of `createNode` for encryption and labels.",
+      "A [gossip node](gossip.md) also takes `logger`, `seedRetryMs`, and the options of `createNode` from `secret` to `allow`.",
     from: [["gossip/node/api/gossip-options.ts", "GossipOptions"]],
+    without: ["logger", "seedRetryMs"],
   },
   { title: "encryption", from: [["runtime/options/encryption-options.ts", "EncryptionOptions"]] },
   {
@@ -103,9 +104,15 @@ const GROUPS: readonly Group[] = [
     defaults: DEFAULT_EVENT_BUFFER,
   },
   { title: "recording", from: [["core/recording/recorder.ts", "RecordingOptions"]] },
-  { title: "topics", from: [["cluster/topics/api/delivery-options.ts", "TopicsOptions"]] },
+  {
+    title: "topics",
+    from: [["cluster/topics/api/delivery-options.ts", "TopicsOptions"]],
+    without: ["order"],
+  },
   {
     title: "topics: plumtree",
+    intro:
+      "`createNode` uses only `graftAfterMs` and `announceEveryMs`. The other options are for a gossip node's `plumtree`.",
     from: [["gossip/plumtree/config.ts", "PlumtreeConfig"]],
     defaults: resolvePlumtreeConfig(PLUMTREE_ON_SOCKETS),
   },
@@ -274,7 +281,8 @@ async function section({ title, intro, from, defaults, without = [] }: Group): P
     // After a semicolon, a comment gives the default that applies with another option.
     const value =
       used === undefined ? byDefault : [used, ...byDefault.split("; ").slice(1)].join("; ");
-    return `| \`${name}\` | ${cell(value)} | ${cell(accepts)} | ${cell(meaning)} |`;
+    const type = accepts.replace("a whole number in ", "").replace(/^true or false$/u, "boolean");
+    return `| \`${name}\` | ${cell(value)} | ${cell(type)} | ${cell(meaning)} |`;
   });
   const table = [
     "| option | default | accepts | meaning |",
@@ -303,7 +311,7 @@ function defaultOf(
 test("docs/options.md is made from the options", async () => {
   const page = `# Options
 
-All options of \`createNode({ name, membership: { … }, … })\`. Each heading names the option that contains its group. Defaults are those of the preset \`lan\`; other presets are named if they differ. A name such as \`tooManyMembers\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
+Each heading names the call or the option that takes its group, as in \`createNode({ membership: { … } })\`. Defaults are those of the preset \`lan\`; other presets are named if they differ. A range such as 1..64 accepts whole numbers. A name such as \`tooManyMembers\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
 
 ${(await Promise.all(GROUPS.map(section))).join("\n\n")}
 `;

@@ -70,8 +70,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   /**
    * The `ip:port` at which other members reach this node, if it differs from `bind`. Port 0 means
    * the bound port.
-   * @default the bound address; for 0.0.0.0 or ::, a local address that discovery or the seeds
-   * list, or else the local address that routes to them, or else the address of the default route
+   * @default the bound address; for 0.0.0.0 or ::, see docs/discovery.md#which-address
    */
   readonly advertise?: string;
   /**
@@ -81,11 +80,9 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    */
   readonly seeds?: readonly string[];
   /**
-   * The name of the cluster, 1 to 64 bytes long. Nodes with different cluster names never join each
-   * other. A node without a cluster name joins any cluster, so you can add the name to a running
-   * cluster one node at a time. That does not work with a `database`, because its rows are keyed by
-   * the cluster name: a starting node closes with `ERR_OPTION` if a member with a database has
-   * another name. The name is not a secret.
+   * The name of the cluster, which is not a secret. Nodes with different names never join each
+   * other. A node without a cluster name joins any cluster, so you can add the name one node at a
+   * time, except with a `database`, whose rows the name selects.
    * @default none
    */
   readonly cluster?: string;

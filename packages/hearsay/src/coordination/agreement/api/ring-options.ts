@@ -18,9 +18,9 @@ import { POLICY_OPTION } from "../../../runtime/options/policy-option.ts";
  */
 export interface RingOptions {
   /**
-   * Restricts ownership to members with these tags, such as `{ role: "worker" }`. Set it if some
-   * members, such as agents, do not run your program.
-   * @default all members
+   * Restricts ownership to members with these tags, such as `{ role: "worker" }`. In memory, those
+   * members own keys even if they have not opened the ring.
+   * @default the members that have opened the ring or have a handler with its name
    */
   readonly tags?: Readonly<Record<string, string>>;
   /**
@@ -32,10 +32,10 @@ export interface RingOptions {
   readonly weightTag?: string;
   /**
    * Which sides of a partition continue to assign owners and run work. With `"all"`, every side
-   * continues; with `"majority"`, the side with a majority of the voters; with
-   * `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`, each
-   * side with at least three members; and with `{ arbiter }`, the side that the arbiter chooses.
-   * See docs/advanced/quorums.md.
+   * continues; with `"majority"` or `"listed-majority"`, the side with a majority of the voters;
+   * with `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`,
+   * each side with at least three members; and with `{ arbiter }`, the side that the arbiter
+   * chooses. See docs/advanced/quorums.md.
    * @default the database's arbiter if the node has a `database`; otherwise "listed-majority" for
    * jobs and ticks, and "all" for keys
    */
