@@ -161,6 +161,13 @@ describe("a successor", () => {
     expect([states(), store.size, store.copies.unreplicated.version]).toEqual([["complete"], 2, 1]);
   });
 
+  test("gets the rows of a replica whose own copy is still arriving", () => {
+    const { node, closing, states } = askedBy(new ScriptedReplica([1]).open(), "a", "b");
+    closing.store.transfer.goesOn("source", 1 << 30, node.scene.turn.now);
+    const { store } = node.serve(1, closing);
+    expect([states(), store.size]).toEqual([["comparing", "complete"], 2]);
+  });
+
   test("confirms equal rows at once, but only if it knows the forgotten deletions", () => {
     const { node, closing, ask, states } = askedBy(new ScriptedReplica([1]).open());
     node.serve(1, closing);
