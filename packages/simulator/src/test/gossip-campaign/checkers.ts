@@ -78,6 +78,7 @@ const CHECKERS = {
       wasHandedOver(history, message.publisher, {
         ...copyOf(message),
         mayNeedRepair: maxMissing || maxHot,
+        isRumor: (history.plan.options.protocol ?? "plumtree") !== "plumtree",
       }),
     );
     const owed = new Set([...surviving, ...handedOver]);

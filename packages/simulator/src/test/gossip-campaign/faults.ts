@@ -10,6 +10,8 @@ export const SPREAD_MS = 15_000;
 const MERGE_MS = 75_000;
 /** Without faults, a write of a node that has joined is everywhere after this time. */
 const FLOOD_MS = 2000;
+/** The same for a rumor, which travels in cycles of 200 ms. */
+export const RUMOR_MS = 3000;
 /** A node that has confirmed a message must hand it over until the message is this old. */
 const OWED_MS = 60_000;
 /** A node tries this many addresses at a time. */
@@ -118,9 +120,13 @@ export function mayHaveMetWrongClock(history: GossipHistory, run: Run): boolean 
 }
 
 /** When every node has a write that one node had at `fromMs`. */
-export function floodedMs(history: Pick<GossipHistory, "faults">, fromMs: number): number {
-  const isCalm = faultsAround(history, fromMs, fromMs + FLOOD_MS).length === 0;
-  return isCalm ? fromMs + FLOOD_MS : spreadMs(history, fromMs);
+export function floodedMs(
+  history: Pick<GossipHistory, "faults">,
+  fromMs: number,
+  floodMs = FLOOD_MS,
+): number {
+  const isCalm = faultsAround(history, fromMs, fromMs + floodMs).length === 0;
+  return isCalm ? fromMs + floodMs : spreadMs(history, fromMs);
 }
 
 /** When the cluster has had time to spread a message that one node had at `fromMs`. */
@@ -164,9 +170,11 @@ export function hasLongSeparation({ faults }: GossipHistory): boolean {
 
 /** Whether a run may have had no reachable peer throughout the minute before `atMs`. */
 export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number): boolean {
+  // A job that closes within a second of being ready may not have confirmed anything.
   const isAloneAt = (ms: number): boolean =>
     history.runs.every(
-      (other) => other === run || ms < other.readyMs || Math.min(other.closeMs, other.exitMs) <= ms,
+      (other) =>
+        other === run || ms < other.readyMs + 1000 || Math.min(other.closeMs, other.exitMs) <= ms,
     ) || faultsAround(history, ms).some((fault) => isSplit(fault) || fault.kind === "pause");
   // The minute of waiting begins with the last message, whose confirmation can take some seconds.
   return Array.from({ length: 55 }, (_, second) => atMs - second * 1000).every(isAloneAt);
@@ -178,6 +186,7 @@ export interface Copy {
   readonly fromMs: number;
   /** Whether a full queue may have dropped it from the broadcast, so that only repair spreads it. */
   readonly mayNeedRepair?: boolean | undefined;
+  readonly isRumor?: boolean | undefined;
   /** False if what the run has seen shows that the run had no copy. */
   mayBeAt(run: Run): boolean;
 }
@@ -222,8 +231,11 @@ function mayHaveDestroyed(history: GossipHistory, run: Run, sender: Run, copy: C
   if (!exitedBadly(run) || run.exitMs < copy.fromMs) return false;
   const endMs = Math.min(run.closeMs, run.exitMs);
   const earlier = { faults: history.faults.filter(({ fromMs }) => fromMs < endMs) };
+  const safeMs = copy.mayNeedRepair
+    ? spreadMs(earlier, sender.exitMs)
+    : floodedMs(earlier, sender.exitMs, copy.isRumor ? RUMOR_MS : FLOOD_MS);
   return (
-    endMs <= (copy.mayNeedRepair ? spreadMs : floodedMs)(earlier, sender.exitMs) &&
+    endMs <= safeMs &&
     !wereSeparated(history, sender, run, copy.fromMs, run.exitMs) &&
     copy.mayBeAt(run)
   );

@@ -3,7 +3,7 @@
  * bounds show a broken broadcast.
  * @module
  */
-import { faultsAround, isRunningThroughout, spreadMs } from "./faults.ts";
+import { faultsAround, isRunningThroughout, RUMOR_MS, spreadMs } from "./faults.ts";
 import { nameOf } from "./history.ts";
 import type { Checker, GossipHistory, Run } from "./history.ts";
 import { exceededLimits, isWithinLimits } from "./limits.ts";
@@ -15,8 +15,8 @@ const LATENCIES = 12;
  * node receives a whole message before it passes the message on.
  */
 const FIRST_WINDOW_BYTES = 12 << 10;
-/** Repair takes about half a second, so Plumtree gets less. Rumors travel in cycles of 200 ms. */
-const SLACK_MS = { plumtree: 100, rumors: 3000 };
+/** Repair takes about half a second, so Plumtree gets less. */
+const SLACK_MS = { plumtree: 100, rumors: RUMOR_MS };
 /** After a node has joined or exited, views and trees change for this long. */
 const CHURN_MS = 5000;
 
