@@ -102,12 +102,65 @@ test("Plumtree with repair reaches every node after a long partition", () => {
   expect([history[199]?.reach, reach]).toEqual([3, 6]);
 });
 
+test("after a warm-up, Plumtree sends no prunes, and flooding costs the same as before", () => {
+  const plumtree: Protocol = ({ name, epoch }) => new Plumtree({ name, epoch });
+  const measure = (protocol: Protocol, warmUp: number) => {
+    const options = { topology: ring(30, 2), links: true, rounds: 10, protocol, warmUp };
+    const { reach, messages } = simulateBroadcast(options);
+    return [reach, messages];
+  };
+  // 60 links carry a message in each direction, except back along the 29 branches of the tree.
+  expect([measure(flood, 0), measure(flood, 2)]).toEqual([
+    [30, 91],
+    [30, 91],
+  ]);
+  expect([measure(plumtree, 0), measure(plumtree, 2)]).toEqual([
+    [30, 91 + 62],
+    [30, 91],
+  ]);
+});
+
+test("the result omits the warm-up, and partitions count from the measured message", () => {
+  const options = {
+    topology: 4,
+    protocol: mail,
+    partitions: [{ groups: [[0], [3]], untilRound: 2 }],
+    rounds: 3,
+  };
+  const report = simulateBroadcast({ ...options, warmUp: 3 });
+  expect(report).toMatchObject({ unreached: [3], network: { datagrams: 3, cut: 1 } });
+  expect(report).toEqual(simulateBroadcast(options));
+});
+
+test("a late delivery of an earlier message does not count as reach", () => {
+  const letter = channel("q");
+  const note = channelMessage<{ type: "note" }>(letter, 1, "note", {});
+  // The second publication makes the other node deliver only the first publication.
+  const protocol: Protocol = ({ peerOf }) => {
+    let number = 0;
+    return {
+      name: "late",
+      wire: { channel: letter, messages: [note] },
+      deadline: NEVER,
+      handle({ type }, _now, _rng, effects) {
+        if (type !== "command" && type !== "message") return;
+        const event = { type: "delivered", number: ++number };
+        effects.notify(event);
+        if (number === 2) effects.send(peerOf(1), { type: "note" });
+      },
+    };
+  };
+  const report = simulateBroadcast({ topology: 2, protocol, warmUp: 1 });
+  expect(report).toMatchObject({ messages: 1, unreached: [1] });
+});
+
 test.each<[string, object]>([
   ["links", { protocol: flood }],
   ["topology", { topology: [] }],
   ["topology[0]", { topology: [[2], [0]] }],
   ["topology[1]", { topology: [[1], [1]] }],
   ["origin", { origin: 2 }],
+  ["warmUp", { warmUp: -1 }],
   ["roundMs", { roundMs: 0 }],
   ["loss", { loss: 0.1 }],
   ["groups", { partitions: [{ groups: [[0]] }] }],

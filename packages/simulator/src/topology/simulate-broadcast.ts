@@ -62,6 +62,13 @@ export interface BroadcastSimulation {
   readonly maxRounds?: number;
   /** Runs exactly this many rounds, even after every node is reached. Replaces `maxRounds`. */
   readonly rounds?: number;
+  /**
+   * The number of earlier messages that the origin publishes before the measured message, for
+   * example to form Plumtree's tree. Each runs without partitions until it has reached every
+   * node or `maxRounds`, and then for 100 more rounds. The result omits these rounds and their traffic.
+   * @default 0
+   */
+  readonly warmUp?: number;
 }
 
 /** The result of `simulateBroadcast`. */
@@ -94,6 +101,9 @@ export interface BroadcastReport {
 type Settings = Required<Omit<BroadcastSimulation, "rounds">> & { readonly topology: Graph };
 
 const MAX_ROUNDS = 1_000_000;
+const MAX_WARM_UP = 1000;
+/** Duplicates, prunes and rumors continue after a message has reached every node. */
+const SETTLING_ROUNDS = 100;
 const nameOf = (index: number): string => `n${index}`;
 
 /**
@@ -106,6 +116,7 @@ export function simulateBroadcast(options: BroadcastSimulation): BroadcastReport
   const run = new BroadcastRun(settings);
   const { world, reached } = run;
   const history: BroadcastReport["history"][number][] = [];
+  const earlier = run.warmUp();
   applyPartitions(world, partitions, 0);
   run.publish();
   for (let round = 1; round <= settings.maxRounds; round++) {
@@ -125,8 +136,10 @@ export function simulateBroadcast(options: BroadcastSimulation): BroadcastReport
     rounds: history.length,
     messages: run.messages,
     history,
-    network: world.counts,
-    drops,
+    network: since(world.counts, earlier.network),
+    drops: Object.fromEntries(
+      Object.entries(since(drops, earlier.drops)).filter(([, count]) => count > 0),
+    ),
   };
 }
 
@@ -140,6 +153,9 @@ class BroadcastRun {
   hasDialed = false;
   readonly #settings: Settings;
   readonly #overlays: FixedOverlay[] = [];
+  /** The numbers of all delivered publications, and of those before the latest publication. */
+  readonly #numbers = new Set<unknown>();
+  #earlierNumbers = new Set<unknown>();
   #ids: readonly PeerId[] | undefined;
   #protocolName = "";
 
@@ -150,7 +166,13 @@ class BroadcastRun {
       network: settings.network,
       keepEvents: false,
       onEvent: ({ node, event }) => {
-        if (event.type === "delivered") this.reached.add(node);
+        if (event.type !== "delivered") return;
+        if ("number" in event) {
+          // A repair can deliver an earlier publication at any time.
+          if (this.#earlierNumbers.has(event.number)) return;
+          this.#numbers.add(event.number);
+        }
+        this.reached.add(node);
       },
       onSend: ({ packet }) => {
         if (packet === undefined) this.hasDialed = true;
@@ -166,9 +188,23 @@ class BroadcastRun {
     }
   }
 
+  /** Spreads the earlier messages, and returns the counters that the report must omit. */
+  warmUp(): { readonly network?: NetworkCounts; readonly drops?: Record<string, number> } {
+    const { warmUp, topology, maxRounds, roundMs } = this.#settings;
+    if (warmUp === 0) return {};
+    for (let count = 0; count < warmUp; count++) {
+      this.publish();
+      this.world.runUntil(() => this.reached.size === topology.length, maxRounds * roundMs);
+      this.world.run(SETTLING_ROUNDS * roundMs);
+    }
+    return { network: this.world.counts, drops: totalDrops(this.world) };
+  }
+
   publish(): void {
     const { origin, payload } = this.#settings;
     this.messages = 0;
+    this.reached.clear();
+    this.#earlierNumbers = new Set(this.#numbers);
     this.world.command(nameOf(origin), this.#protocolName, {
       type: "publish",
       topic: "t",
@@ -214,8 +250,14 @@ class BroadcastRun {
 
 function resolveSettings(options: BroadcastSimulation): Settings {
   const { seed = 1, protocol, links = false, network = {}, partitions = [], origin = 0 } = options;
-  const { payload = Uint8Array.of(1), roundMs = 200, rounds, maxRounds = 100 } = options;
-  const given = { seed, protocol, links, network, partitions, origin, payload, roundMs };
+  const {
+    payload = Uint8Array.of(1),
+    roundMs = 200,
+    rounds,
+    maxRounds = 100,
+    warmUp = 0,
+  } = options;
+  const given = { seed, protocol, links, network, partitions, origin, payload, roundMs, warmUp };
   checkNames(options, { ...given, topology: options.topology, rounds, maxRounds });
   const topology = resolveTopology(options.topology);
   const last = topology.length - 1;
@@ -224,6 +266,7 @@ function resolveSettings(options: BroadcastSimulation): Settings {
   if (!(roundMs > 0 && roundMs < Infinity))
     throw optionError("roundMs", "a positive time", roundMs);
   checkInteger("origin", origin, 0, last);
+  checkInteger("warmUp", warmUp, 0, MAX_WARM_UP);
   checkInteger(rounds === undefined ? "maxRounds" : "rounds", rounds ?? maxRounds, 0, MAX_ROUNDS);
   for (const partition of partitions) {
     const { groups, fromRound = 0, untilRound = MAX_ROUNDS } = partition;
@@ -277,4 +320,13 @@ function totalDrops(world: World): Record<string, number> {
     }
   }
   return drops;
+}
+
+/** Returns how much each counter has grown. */
+function since<T extends Record<keyof T, number>>(counts: T, earlier: Partial<T> = {}): T {
+  const grown = { ...counts };
+  for (const name of Object.keys(grown) as (keyof T)[]) {
+    (grown[name] as number) -= earlier[name] ?? 0;
+  }
+  return grown;
 }
