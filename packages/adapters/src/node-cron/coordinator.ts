@@ -1,6 +1,7 @@
 /**
  * Decides which instance executes each scheduled run of a task: the instance for which `ring.once`
- * resolves with `true`. With `noOverlap`, that instance must also acquire the task's lock.
+ * resolves with `true`. With `noOverlap`, that instance must also acquire the task's lock, and
+ * with `maxExecutions`, it must count the run.
  * @see docs/adapters/node-cron.md
  * @module
  */
@@ -13,7 +14,8 @@ import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportTrouble } from "../node/troubles.ts";
 import { ReloadedTasks } from "./reloaded-tasks.ts";
-import { findTask, hasNoOverlap, watchRun } from "./scheduled-tasks.ts";
+import { RunLimits } from "./run-limits.ts";
+import { findTask, hasNoOverlap, tasksOf, watchRun } from "./scheduled-tasks.ts";
 import type { Task } from "./scheduled-tasks.ts";
 
 /** Options of `createCoordinator`. Use the same options on every instance. */
@@ -52,6 +54,7 @@ export class Coordinator {
   readonly #ring: Ring;
   readonly #close: () => Promise<void>;
   readonly #reloaded: ReloadedTasks | undefined;
+  readonly #limits: RunLimits;
   /** A draining instance leaves further runs to the other instances. */
   #isDraining = false;
   #hasReportedUnknown = false;
@@ -66,7 +69,17 @@ export class Coordinator {
     this.#program = program;
     this.#ring = ring;
     this.#reloaded = ReloadedTasks.of(program.node, ring, this);
-    this.#close = endWithNode(program, ring.name, () => ring.close(), {
+    this.#limits = new RunLimits(program.node, key, options.policy);
+    // By the time that the ring is ready, a program has usually scheduled its tasks. A failure is
+    // ignored here, because each tick repeats the call and reports its error.
+    ring
+      .ready()
+      .then(() => (ring.group.isClosed ? undefined : this.#limits.prepare(tasksOf(this))))
+      .catch(() => {});
+    const end = async (): Promise<void> => {
+      await Promise.all([ring.close(), this.#limits.close()]);
+    };
+    this.#close = endWithNode(program, ring.name, end, {
       drain: () => void (this.#isDraining = true),
     });
   }
@@ -83,13 +96,18 @@ export class Coordinator {
     }
     const keepMs = ttlMs > MIN_TTL_MS ? Math.ceil(ttlMs) : MIN_TTL_MS;
     // `ring.once` accepts a day at most.
-    const isChosen = this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
+    const claim = (): Promise<boolean> =>
+      this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
     // node-cron always passes a `ttlMs`, so a call without it does not belong to a task.
-    if (name === undefined || ttlMs === 0) return isChosen;
-    const task = findTask(name, this);
-    if (task === undefined) this.#reportUnknown(name);
-    else if (hasNoOverlap(task)) return this.#runAlone(task, name, Date.parse(time), isChosen);
-    return isChosen;
+    if (name === undefined || ttlMs === 0) return claim();
+    const timeMs = Date.parse(time);
+    const task = findTask(name, timeMs, this);
+    if (task === undefined) {
+      this.#reportUnknown(name);
+      return claim();
+    }
+    const choose = hasNoOverlap(task) ? () => this.#runAlone(task, name, timeMs, claim()) : claim;
+    return this.#ring.group.isClosed ? choose() : this.#limits.shouldRun(task, timeMs, choose);
   }
 
   /**
@@ -139,7 +157,7 @@ export class Coordinator {
     if (this.#hasReportedUnknown) return;
     this.#hasReportedUnknown = true;
     const message =
-      `the node-cron adapter cannot find the task ${name}, so noOverlap applies only within each instance. ` +
+      `the node-cron adapter cannot find the task ${name}, so noOverlap and maxExecutions apply only within each instance. ` +
       "Install one copy of node-cron, and load it in the same way as the adapter: by import or by require";
     reportTrouble(this.#program, new HearsayError("ERR_OPTION", message, { received: name }));
   }

@@ -110,12 +110,6 @@ test("without noOverlap, runs overlap", async () => {
   expect(site.most).toBeGreaterThan(1);
 });
 
-test("maxExecutions counts the runs of each instance", async () => {
-  const site = new Site(1, { policy: "majority" }, { noOverlap: true, maxExecutions: 2 });
-  await site.cluster.sleep("40s");
-  expect(site.runs.map(({ name }) => name).toSorted()).toEqual(NAMES.flatMap((one) => [one, one]));
-});
-
 test("a partitioned instance whose clock is minutes behind repeats no time", async () => {
   const site = new Site(1, { policy: "majority" }, {});
   const { cluster } = site;

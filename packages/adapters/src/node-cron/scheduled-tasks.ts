@@ -25,7 +25,7 @@ export interface Task extends ScheduledTask {
   readonly forkProcess?: EventEmitter;
 }
 
-const RUN_ENDS = ["execution:finished", "execution:failed", "execution:skipped"] as const;
+export const RUN_ENDS = ["execution:finished", "execution:failed", "execution:skipped"] as const;
 
 /** Returns tasks in the order of their creation. */
 export type TaskList = () => ReadonlyMap<string, Task>;
@@ -39,14 +39,24 @@ export function taskLists(): TaskList[] {
   return copies.flatMap((copy) => copy?.getTasks ?? []);
 }
 
+function allTasks(): Task[] {
+  return taskLists().flatMap((list) => Array.from(list().values()));
+}
+
+/** Returns the tasks that use this coordinator. */
+export function tasksOf(coordinator: object): Task[] {
+  return allTasks().filter((task) => (task.runner ?? task).runCoordinator === coordinator);
+}
+
 /**
  * Returns the task with this name. If several tasks have the name, the task that uses this
- * coordinator is preferred.
+ * coordinator and is due at this time is preferred.
  */
-export function findTask(name: string, coordinator: object): Task | undefined {
-  const all = taskLists().flatMap((list) => Array.from(list().values()));
-  const named = all.filter((task) => task.name === name);
-  return named.find((task) => (task.runner ?? task).runCoordinator === coordinator) ?? named[0];
+export function findTask(name: string, timeMs: number, coordinator: object): Task | undefined {
+  const isNamed = (task: Task): boolean => task.name === name;
+  const own = tasksOf(coordinator).filter(isNamed);
+  const due = own.find((task) => task.getStatus() !== "stopped" && task.match(new Date(timeMs)));
+  return due ?? own[0] ?? allTasks().find(isNamed);
 }
 
 export function hasNoOverlap({ runner, options }: Task): boolean {
