@@ -1,4 +1,5 @@
 /** Documents, awareness and stores of Hocuspocus under faults, in virtual time. `checks/packages/frameworks` runs real clients. */
+import { Connection } from "@hocuspocus/server";
 import { afterEach, expect, test, vi } from "vitest";
 import { applyAwarenessUpdate, Awareness, encodeAwarenessUpdate } from "y-protocols/awareness";
 import * as Y from "yjs";
@@ -253,6 +254,25 @@ test("many documents share one ring, and all are stored", async () => {
     expect([a.node.rings().length, a.node.jobs().length]).toEqual([1, 0]);
   });
 }, 600_000);
+
+test("no hook sees the filter of a stateless broadcast, and sendStateless stays private", async () => {
+  await withEditors(async ({ editors: [a, b], cluster }) => {
+    const [here, there] = [await a.open(), await b.open()];
+    const remote = { send: vi.fn(), sendStateless: vi.fn() };
+    there.addConnection(remote as never);
+    const hook = vi.fn<(payload: object) => Promise<void>>();
+    a.server.configuration.extensions.push({ beforeBroadcastStateless: hook });
+    const socket = { send: vi.fn(), readyState: 1 };
+    const local = new Connection(socket as never, {} as never, here, "socket", {});
+    local.sendStateless("private");
+    here.broadcastStateless("filtered", () => false);
+    await cluster.sleep("1s");
+    // If Hocuspocus adds the filter to this payload, the extension must stop relaying such messages.
+    const payloads = hook.mock.calls.map(([payload]) => Object.keys(payload));
+    expect(payloads).toEqual([["document", "documentName", "payload"]]);
+    expect(remote.sendStateless.mock.calls).toEqual([["filtered"]]);
+  });
+});
 
 test("bad options, an old Hocuspocus and another copy of yjs are refused", async () => {
   await withEditors(async ({ editors: [{ node }] }) => {
