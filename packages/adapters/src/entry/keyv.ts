@@ -15,7 +15,7 @@ import type { ReadyOptions } from "hearsay";
 import { fakeDateOffsetMs } from "../node/platform.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
-import { unsentReporter } from "../node/troubles.ts";
+import { failureReporter, unsentReporter } from "../node/troubles.ts";
 import { inBatches } from "../stores/batches.ts";
 import { withKeyvExpiry } from "../stores/keyv-expiry.ts";
 import { prefixOf } from "../stores/namespaces.ts";
@@ -43,6 +43,7 @@ export class HearsayKeyvStore {
   readonly #opts = { dialect: "hearsay", url: "hearsay, in the place of redis" };
   readonly #toOwnClock: (text: string, ttlMs: number) => string;
   readonly #onRefused: (key: string) => Promise<unknown>;
+  readonly #reportFailure: (error: unknown) => void;
   #isKeyv5 = false;
 
   /** @internal */
@@ -52,6 +53,10 @@ export class HearsayKeyvStore {
     this.#open = new OpenStore(program, "keyv", resolved);
     const listeners = refusalListeners(program.node, resolved.name);
     const unsent = unsentReporter(program, `keyv ${resolved.name}`);
+    this.#reportFailure = failureReporter(
+      program,
+      `a write to the Keyv store "${resolved.name}" failed`,
+    );
     const { store } = this.#open;
     this.#onRefused = (key) => {
       const drop = (): Promise<unknown> => store.delete(key).catch(unsent);
@@ -113,7 +118,7 @@ export class HearsayKeyvStore {
     const isExpiry = !this.#isKeyv5 && typeof time === "number";
     const stored = this.#prefix + key;
     try {
-      await this.#open.store.set(stored, value, isExpiry ? time - Date.now() : time);
+      await this.#write((store) => store.set(stored, value, isExpiry ? time - Date.now() : time));
     } catch (error) {
       if (isRefusal(error)) await this.#onRefused(stored);
       throw error;
@@ -139,7 +144,7 @@ export class HearsayKeyvStore {
 
   /** Deletes the value on all instances, and resolves with whether it existed. */
   async delete(key: string): Promise<boolean> {
-    return this.#open.store.delete(this.#prefix + key);
+    return this.#write((store) => store.delete(this.#prefix + key));
   }
 
   /**
@@ -153,7 +158,7 @@ export class HearsayKeyvStore {
 
   /** Deletes the values of this namespace on all instances. */
   async clear(): Promise<void> {
-    await this.#open.store.clear(this.#prefix);
+    await this.#write((store) => store.clear(this.#prefix));
   }
 
   /** Iterates over the current keys and values of this namespace. */
@@ -184,6 +189,19 @@ export class HearsayKeyvStore {
   /** The same as `close`. */
   async disconnect(): Promise<void> {
     await this.close();
+  }
+
+  /**
+   * Reports a failed write in addition to rejecting, because Keyv 5 and cacheable catch the
+   * rejection, and a store cannot change that.
+   */
+  async #write<T>(write: (store: OpenStore["store"]) => Promise<T>): Promise<T> {
+    try {
+      return await write(this.#open.store);
+    } catch (error) {
+      this.#reportFailure(error);
+      throw error;
+    }
   }
 
   get #prefix(): string {

@@ -7,25 +7,36 @@ import type { ReliableChannel } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/internal";
 import type { ProgramNode } from "./program-node.ts";
 
+const REPORTED = /* @__PURE__ */ new WeakSet<object>();
+
 /**
  * Emits a `trouble` event and a process warning. The warning is needed because the program has no
  * listeners on a node that an adapter created.
  */
 export function reportTrouble({ node }: ProgramNode, error: HearsayError): void {
+  REPORTED.add(error);
   node.dispatchEvent({ type: "trouble", error });
   process.emitWarning(error);
 }
 
 /** Returns a rejection handler for messages that the framework does not await. */
 export function unsentReporter(program: ProgramNode, adapter: string): (cause: unknown) => void {
+  return failureReporter(program, `the adapter "${adapter}" could not send a message`);
+}
+
+/**
+ * Returns a handler that reports each error code at most once a minute. It ignores an error that
+ * has already been reported.
+ */
+export function failureReporter(program: ProgramNode, what: string): (cause: unknown) => void {
   const reportedAt = new Map<string, number>();
   return (cause) => {
+    if (REPORTED.has(cause as object)) return;
     const { code, message } = cause as HearsayError;
     const now = program.platform.now();
     if (now - (reportedAt.get(code) ?? -Infinity) < REPORT_INTERVAL_MS) return;
     reportedAt.set(code, now);
-    const text = `the adapter "${adapter}" could not send a message: ${message}`;
-    reportTrouble(program, new HearsayError(code, text, { cause }));
+    reportTrouble(program, new HearsayError(code, `${what}: ${message}`, { cause }));
   };
 }
 

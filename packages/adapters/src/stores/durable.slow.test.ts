@@ -1,4 +1,5 @@
 /** Keyv and unstorage with the option `durable`. */
+import { Cacheable } from "cacheable";
 import { VirtualDatabase } from "hearsay/sim";
 import { Keyv } from "keyv";
 import { createStorage } from "unstorage";
@@ -16,7 +17,7 @@ test("Keyv's writes and deletions reach all instances, and survive a crash of al
     const stores = nodes.map((node) => createKeyvStore(node, DURABLE));
     await Promise.all(stores.map((store) => store.ready()));
     await cluster.sleep("2s");
-    const [a, b] = stores.map((store) => new Keyv({ store, throwOnErrors: true })) as [Keyv, Keyv];
+    const [a, b] = stores.map((store) => new Keyv({ store })) as [Keyv, Keyv];
     await a.set("tea", 12);
     expect(await b.get("tea")).toBe(12);
     await a.set("milk", 3);
@@ -65,6 +66,8 @@ test("a durable store evicts nothing, not even beside a small cache of the same 
 });
 
 test("a write that is too large, or that finds the database down, leaves the old value", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
   await inVirtualTime(async (cluster) => {
     const database = new VirtualDatabase(cluster);
     const [node] = await cluster.form(["a"], { database });
@@ -79,6 +82,32 @@ test("a write that is too large, or that finds the database down, leaves the old
     expect(await store.get("key")).toBe(largest);
   });
 });
+
+test.each(["set", "delete", "clear"] as const)(
+  "a failed %s is reported once a minute, even if the framework hides the error",
+  (method) =>
+    inVirtualTime(async (cluster) => {
+      const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+      onTestFinished(() => warn.mockRestore());
+      const database = new VirtualDatabase(cluster);
+      const [node] = await cluster.form(["a"], { database });
+      const troubles: string[] = [];
+      node.on("trouble", ({ error }) => {
+        if (error.message.includes("Keyv store")) troubles.push(error.message);
+      });
+      const cache = new Cacheable({ secondary: createKeyvStore(node, DURABLE) });
+      const keyv = new Keyv({ store: createKeyvStore(node, { ...DURABLE, name: "direct" }) });
+      await cache.set("tea", 12);
+      database.isDown = true;
+      // cacheable resolves although its second layer has failed.
+      await cache[method]("tea", 13 as never);
+      await cache[method]("tea", 13 as never);
+      expect(troubles).toEqual([expect.stringContaining('the Keyv store "cache" failed')]);
+      const warning = expect.objectContaining({ code: "ERR_DATABASE", message: troubles[0] });
+      expect(warn).toHaveBeenCalledWith(warning);
+      await expect(keyv.set("tea", 13)).rejects.toMatchObject({ code: "ERR_DATABASE" });
+    }),
+);
 
 test.each([createKeyvStore, createDriver])(
   "durable needs a database, and takes no maxBytes (%#)",
