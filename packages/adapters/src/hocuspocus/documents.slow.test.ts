@@ -258,11 +258,11 @@ test("many documents share one ring, and all are stored", async () => {
 test("no hook sees the filter of a stateless broadcast, and sendStateless stays private", async () => {
   await withEditors(async ({ editors: [a, b], cluster }) => {
     const [here, there] = [await a.open(), await b.open()];
-    const remote = { send: vi.fn(), sendStateless: vi.fn() };
+    const remote = { send() {}, sendStateless: vi.fn<(payload: string) => void>() };
     there.addConnection(remote as never);
     const hook = vi.fn<(payload: object) => Promise<void>>();
     a.server.configuration.extensions.push({ beforeBroadcastStateless: hook });
-    const socket = { send: vi.fn(), readyState: 1 };
+    const socket = { send() {}, readyState: 1 };
     const local = new Connection(socket as never, {} as never, here, "socket", {});
     local.sendStateless("private");
     here.broadcastStateless("filtered", () => false);

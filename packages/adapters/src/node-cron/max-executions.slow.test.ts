@@ -50,6 +50,7 @@ class Site {
     const task = cron.schedule(this.#pattern, () => void this.runs++, options);
     task.on("task:destroyed", () => {
       if (!this.repeats) return;
+      // Real time: none passes, because the simulator has replaced this timer.
       setTimeout(() => this.#schedule(name, runCoordinator), 60_000);
     });
     this.tasks.set(name, task);
