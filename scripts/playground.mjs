@@ -13,8 +13,10 @@ const folder = join(root, "packages/pages/dist/playground");
 const types = { html: "text/html", js: "text/javascript", css: "text/css" };
 
 const server = createServer((request, response) => {
-  const [, name = "index", type = "html"] =
-    /^\/(?:([a-z]+)\.(html|js|css))?$/u.exec(request.url?.split("?", 1)[0] ?? "") ?? [];
+  const path = request.url?.split("?", 1)[0] ?? "";
+  const [found, name = "index", type = "html"] =
+    /^\/(?:([a-z]+)\.(html|js|css))?$/u.exec(path) ?? [];
+  if (found === undefined) return void response.writeHead(404).end();
   readFile(join(folder, `${name}.${type}`)).then(
     (file) => response.setHeader("content-type", types[type] ?? "").end(file),
     () => response.writeHead(404).end(),

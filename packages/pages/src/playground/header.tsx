@@ -4,13 +4,15 @@
  */
 
 export function Header() {
+  // `npm run playground` serves the folder as the root, so no site surrounds it.
+  const hasSite = new URL(".", location.href).pathname !== "/";
   return (
     <header>
       <p>
         <b>hearsay playground</b>{" "}
         <span>How gossip works, with the library's own code running in your browser</span>
       </p>
-      <a href="../">← Home</a>
+      {hasSite && <a href="../">← Home</a>}
     </header>
   );
 }
