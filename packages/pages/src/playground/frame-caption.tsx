@@ -13,8 +13,8 @@ export interface FrameCaptionProps {
 
 export function FrameCaption({ frames, frame, onFrame, onNextChapter }: FrameCaptionProps) {
   const shown = frames[frame];
-  if (shown === undefined) return null;
-  const isLast = frame === frames.length - 1;
+  // The buttons stay in place while the scenario runs, so that they keep the focus.
+  const isLast = shown !== undefined && frame === frames.length - 1;
   return (
     <>
       <div class="steps" aria-hidden="true">
@@ -32,17 +32,19 @@ export function FrameCaption({ frames, frame, onFrame, onNextChapter }: FrameCap
           ),
         )}
         <div key="shown" class="shown" aria-live="polite">
-          <h1>{shown.title}</h1>
-          <p>{shown.text}</p>
+          {shown && <h1>{shown.title}</h1>}
+          <p>{shown?.text}</p>
         </div>
       </div>
       <div class="keys">
-        <button type="button" disabled={frame === 0} onClick={() => onFrame(frame - 1)}>
+        <button type="button" aria-disabled={frame <= 0} onClick={() => onFrame(frame - 1)}>
           Back
         </button>
         <button
           type="button"
           class="go"
+          aria-disabled={shown === undefined}
+          data-takes-focus
           onClick={() => (isLast ? onNextChapter() : onFrame(frame + 1))}
         >
           {isLast ? "Next chapter" : "Next"}

@@ -2,7 +2,7 @@ import { runCrowdScenario } from "@hearsay/lab/crowds";
 import { Sfc32 } from "hearsay/kernel";
 import { runScenario } from "hearsay/sim";
 import { expect, it } from "vitest";
-import { namesOf, networkActions, nodeActions } from "./actions.tsx";
+import { networkActions, nodeActions } from "./commands.ts";
 import { runText } from "./run.ts";
 import { STARTS } from "./starts.ts";
 import { editTime, withCommand } from "./scenario-edit.ts";
@@ -21,12 +21,10 @@ it.each(STARTS)(
     for (let i = 0; i < ACTIONS; i++) {
       const run = runText(scenario);
       const at = editTime(run, rng.unit() * run.endsAt);
-      const [names, node] = [namesOf(run), `n${1 + pick(5)}`];
-      const actions = [...nodeActions(run, at, node, names), ...networkActions(run, names)];
-      // A dead node of a crowd stays dead.
-      if (actions.length === 0) continue;
-      const [, command = ""] = actions[pick(actions.length)] ?? [];
-      const changed = withCommand(scenario, run, at, command);
+      const actions = [...nodeActions(run, at, `n${1 + pick(5)}`), ...networkActions(run, at)];
+      const action = actions[pick(actions.length)];
+      if (action === undefined || action.obstacle !== undefined) continue;
+      const changed = withCommand(scenario, run, at, action.command).scenario;
       try {
         runText(changed);
       } catch {

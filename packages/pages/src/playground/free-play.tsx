@@ -4,55 +4,81 @@
  * @module
  */
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Actions } from "./actions.tsx";
+import { Message } from "./controls.tsx";
+import type { Editor } from "./controls.tsx";
+import { EditQueue } from "./edit-queue.ts";
 import type { Run } from "./run.ts";
 import { Settings } from "./settings.tsx";
 import { runText } from "./scenario-worker.ts";
 import { protocolOf, STARTS } from "./starts.ts";
-import { editTime, withCommand } from "./scenario-edit.ts";
 
 export interface FreePlayProps {
   readonly scenario: string;
   /** The result of the scenario, or `undefined` before the scenario has run. */
   readonly run: Run | undefined;
+  /** Why the scenario cannot run. */
+  readonly failure: string | undefined;
   readonly at: number;
   readonly chosen: string;
   onChoose(node: string): void;
+  /** Stops playback. */
+  onStop(): void;
   /** Runs a scenario, unless its `result` is known, and plays it from this time. */
   onRun(scenario: string, at: number, result?: Run): void;
   /** Content to show above the text of the scenario. */
   readonly children?: ComponentChildren;
 }
 
+/** The name under which the buttons below the text show their messages. */
+const FILES = "the files";
+const HAS_DRAFT = "The scenario's text has changes that have not run yet. Press Run first.";
+
 export function FreePlay(props: FreePlayProps) {
-  const { scenario, run, at, chosen, onChoose, onRun, children } = props;
-  const [text, setText] = useState(scenario);
-  const [complaint, setComplaint] = useState("");
-  const [isRunning, setRunning] = useState(false);
-  useEffect(() => {
-    setText(scenario);
-    setComplaint("");
-  }, [scenario]);
-  /**
-   * Keep the current picture until the changed scenario has run. If that run fails, the old
-   * scenario continues.
-   */
-  const change = (changed: string, time = 0): void => {
-    setRunning(true);
-    runText(changed)
-      .then(
-        (result) => onRun(changed, time, result),
-        (error: Error) => setComplaint(error.message.replace(/^line \d+: /u, "")),
-      )
-      .finally(() => setRunning(false));
+  const { scenario, run, failure, at, chosen, onChoose, onStop, onRun, children } = props;
+  const [draft, setDraft] = useState<string>();
+  /** Counts the scenarios that were opened, because each starts with fresh fields. */
+  const [opened, setOpened] = useState(0);
+  const edits = useEditQueue(onRun);
+  const text = draft ?? scenario;
+  const editor: Editor = {
+    stateOf: (control) => edits.stateOf(control),
+    add: (edit) => {
+      // The edit would overwrite what the user has typed.
+      if (text !== scenario) return edits.refuse(edit.control, HAS_DRAFT);
+      setDraft(undefined);
+      // The picture waits at the time of the edit until the changed scenario has run.
+      onStop();
+      edits.add(edit, scenario);
+    },
+  };
+  const open = (other: string): void => {
+    edits.clear();
+    setDraft(undefined);
+    setOpened((count) => count + 1);
+    onRun(other, 0);
+  };
+  const openFile = (input: HTMLInputElement): void => {
+    input.files?.[0]?.text().then(open, ({ message }: Error) => {
+      edits.refuse(FILES, `The file could not be read: ${message}`);
+    });
+    // Without this, the browser would not report a second choice of the same file.
+    input.value = "";
+  };
+  const saveFile = (): void => {
+    if (text !== scenario) edits.refuse(FILES, HAS_DRAFT);
+    else if (run !== undefined && !edits.isRunning) save(run.file);
+    else edits.refuse(FILES, "The file includes the results, so the scenario has to run first.");
   };
   const protocol = protocolOf(scenario);
   return (
     <div class="free">
-      <h1>Try it yourself.</h1>
+      <h1 tabIndex={-1} data-takes-focus>
+        Try it yourself.
+      </h1>
       <p class="intro" role="status">
-        {isRunning
+        {edits.isRunning
           ? "Running the changed scenario …"
           : "Play the scenario, select a node in the picture, and see what happens when you kill it."}
       </p>
@@ -62,32 +88,22 @@ export function FreePlay(props: FreePlayProps) {
             type="button"
             key={name}
             aria-pressed={name === protocol}
-            onClick={() => onRun(begin, 0)}
+            onClick={() => open(begin)}
           >
             {name}
           </button>
         ))}
       </div>
-      <Settings scenario={scenario} protocol={protocol} onScenario={change} />
-      {run && (
-        <Actions
-          {...{ run, at, chosen, onChoose }}
-          onCommand={(command) => {
-            const time = editTime(run, at);
-            change(withCommand(scenario, run, time, command), time);
-          }}
-        />
-      )}
+      <div key={opened}>
+        {protocol !== undefined && <Settings {...{ scenario, protocol, editor }} />}
+        {run && <Actions {...{ run, at, chosen, editor, onChoose }} />}
+      </div>
       {children}
-      {complaint !== "" && (
-        <p class="failure" role="alert">
-          {complaint}
-        </p>
-      )}
       <form
+        key="text"
         onSubmit={(event) => {
           event.preventDefault();
-          onRun(text, 0);
+          open(text);
         }}
       >
         <label for="story">The scenario as text, one command per line</label>
@@ -96,13 +112,14 @@ export function FreePlay(props: FreePlayProps) {
           rows={Math.min(14, Math.max(5, text.split("\n").length + 1))}
           spellcheck={false}
           value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
+          onInput={(event) => setDraft(event.currentTarget.value)}
         />
+        {failure !== undefined && <Message state={{ failure }} />}
         <div class="keys">
           <button type="submit" class="go">
             Run
           </button>
-          <button type="button" disabled={run === undefined} onClick={() => run && save(run.file)}>
+          <button type="button" onClick={saveFile}>
             Save as a file
           </button>
           <label class="button">
@@ -110,11 +127,10 @@ export function FreePlay(props: FreePlayProps) {
             <input
               type="file"
               accept=".scenario,text/plain"
-              onChange={(event) => {
-                void event.currentTarget.files?.[0]?.text().then((opened) => onRun(opened, 0));
-              }}
+              onChange={({ currentTarget }) => openFile(currentTarget)}
             />
           </label>
+          <Message state={edits.stateOf(FILES)} />
         </div>
       </form>
       <p class="soft">
@@ -123,6 +139,22 @@ export function FreePlay(props: FreePlayProps) {
       </p>
     </div>
   );
+}
+
+function useEditQueue(onDone: FreePlayProps["onRun"]): EditQueue {
+  const [, setChanges] = useState(0);
+  const latest = useRef(onDone);
+  latest.current = onDone;
+  const [edits] = useState(
+    () =>
+      new EditQueue(runText, {
+        changed: () => setChanges((count) => count + 1),
+        done: (...result) => latest.current(...result),
+      }),
+  );
+  // A late result must not move the time of another chapter.
+  useLayoutEffect(() => () => edits.clear(), []);
+  return edits;
 }
 
 function save(file: string): void {

@@ -70,7 +70,7 @@ export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
       </table>
       {failure !== "" && <p role="alert">{failure}</p>}
       <div class="keys">
-        <button type="button" class="go" onClick={onNextChapter}>
+        <button type="button" class="go" data-takes-focus onClick={onNextChapter}>
           Next chapter
         </button>
       </div>

@@ -4,6 +4,8 @@
  * @module
  */
 import type { MemberState } from "../parts/cluster-sentence.ts";
+import { NO_NETWORK } from "./network-state.ts";
+import type { NetworkState } from "./network-state.ts";
 import type { ScenarioPacket, ClusterRun, ScenarioView } from "./run-cluster.ts";
 
 /**
@@ -12,7 +14,9 @@ import type { ScenarioPacket, ClusterRun, ScenarioView } from "./run-cluster.ts"
  */
 export const FLIGHT_MS = 300;
 
-export interface Moment {
+export interface Moment extends Pick<NetworkState, "lossPercent" | "delayMs"> {
+  /** The nodes that the scenario has added so far. */
+  readonly added: readonly string[];
   readonly down: ReadonlySet<string>;
   readonly paused: ReadonlySet<string>;
   readonly limited: ReadonlySet<string>;
@@ -33,10 +37,14 @@ export function momentOf(run: ClusterRun, at: number): Moment {
   const mark = marks.findLast((one) => one.at <= at);
   const sent = countUntil(packets, at);
   const degraded = run.conditions.findLast((one) => one.at <= at)?.degraded;
+  const { limited, lossPercent, delayMs } = mark?.network ?? NO_NETWORK;
   return {
+    lossPercent,
+    delayMs,
+    added: run.names.slice(0, mark?.size),
     down: new Set(mark?.down),
     paused: new Set(mark?.paused),
-    limited: new Set(mark?.limited),
+    limited: new Set(limited),
     degraded: new Set(degraded?.filter((name) => !mark?.down.includes(name))),
     packets: packets.slice(countUntil(packets, at - FLIGHT_MS), sent),
     sent,

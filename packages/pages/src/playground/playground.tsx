@@ -5,6 +5,7 @@
  */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Choices } from "./choices.tsx";
+import { namesOf } from "./commands.ts";
 import { CrowdStage } from "./crowd-stage.tsx";
 import { FrameCaption } from "./frame-caption.tsx";
 import { FreePlay } from "./free-play.tsx";
@@ -41,23 +42,28 @@ function prefersReducedMotion(): boolean {
 
 export function Playground() {
   const [chapterId, setChapter] = useState(startsInTour ? start.chapter : FREE);
-  const [choice, setChoice] = useState(startsInTour ? start.choice : 0);
+  const [wantedChoice, setChoice] = useState(startsInTour ? start.choice : 0);
   const [frame, setFrame] = useState(startsInTour ? start.frame : 0);
   const [ownScenario, setOwnScenario] = useState(startsInTour ? FIRST_SCENARIO : start.scenario);
   const [at, setAt] = useState(startsInTour ? 0 : start.at);
   const [done, setDone] = useState<{ readonly scenario: string; readonly run: Run }>();
-  const [failure, setFailure] = useState("");
+  const [failed, setFailed] = useState<{ readonly scenario: string; readonly message: string }>();
+  /** Counts the requests to start a scenario, because the same scenario can be started again. */
+  const [starts, setStarts] = useState(0);
   const [travel, setTravel] = useState<Travel>();
   // Whether playback starts when the run is ready. A scenario that the user started plays, but a
   // scenario from a link stays at the link's time.
   const plays = useRef(false);
   /** The node to which the buttons of free play apply. */
-  const [chosen, setChosen] = useState("n1");
+  const [wantedNode, setChosen] = useState("n1");
   const chapter = CHAPTERS.find(({ id }) => id === chapterId);
   const isFree = chapter === undefined && chapterId !== LOAD;
-  const compared = chapter?.choices[choice] ?? chapter?.choices[0];
-  const scenario = compared?.scenario ?? (isFree ? ownScenario : "");
+  const choice = chapter?.choices[wantedChoice] === undefined ? 0 : wantedChoice;
+  const scenario = chapter?.choices[choice]?.scenario ?? (isFree ? ownScenario : "");
   const run = done?.scenario === scenario ? done.run : undefined;
+  const failure = failed?.scenario === scenario ? failed.message : undefined;
+  const names = run ? namesOf(run) : [];
+  const chosen = names.includes(wantedNode) ? wantedNode : (names[0] ?? "");
   const marked = isFree ? chosen : undefined;
   const frames = (run && chapter?.frames(run)) ?? [];
   const shown = Math.min(frame, frames.length - 1);
@@ -65,9 +71,8 @@ export function Playground() {
   const play = (of: Run): void => setTravel({ to: of.endsAt, speed: SPEED[of.type] });
 
   useEffect(() => {
-    if (scenario === "") return undefined;
+    if (chapterId === LOAD) return undefined;
     let isCurrent = true;
-    setFailure("");
     runText(scenario).then(
       (ended) => {
         if (!isCurrent) return;
@@ -78,18 +83,19 @@ export function Playground() {
         if (plays.current) play(ended);
         plays.current = false;
       },
-      (error: Error) => isCurrent && setFailure(error.message),
+      ({ message }: Error) => isCurrent && setFailed({ scenario, message }),
     );
     return () => {
       isCurrent = false;
     };
-  }, [scenario]);
+  }, [scenario, starts]);
 
   useTravel(travel, at, setAt, () => setTravel(undefined));
 
+  const hash = hashOf(isFree ? { scenario, at } : { chapter: chapterId, frame, choice });
+  // Browsers limit how often the address can change, so the address ignores a playing time.
+  useEffect(() => history.replaceState(null, "", hash), [scenario, travel ?? hash]);
   useEffect(() => {
-    const place = isFree ? { scenario, at } : { chapter: chapterId, frame, choice };
-    if (travel === undefined) history.replaceState(null, "", hashOf(place));
     document.title = [frames[shown]?.title, "Playground", "hearsay"].filter(Boolean).join(" · ");
   });
 
@@ -108,6 +114,7 @@ export function Playground() {
     setChoice(0);
     setFrame(0);
     setAt(0);
+    setStarts((count) => count + 1);
   };
   const go = (to: number): void => {
     const target = frames[to]?.at;
@@ -121,17 +128,21 @@ export function Playground() {
   const next = CONTENTS[CONTENTS.findIndex(([id]) => id === chapterId) + 1]?.[0] ?? FREE;
   const views = run?.type === "cluster" && (
     <Views
+      key={chapterId}
       run={run}
       at={at}
       scenario={scenario}
       about={marked}
+      isPlaying={travel !== undefined}
       onAsk={() => setTravel(undefined)}
     />
   );
   const time = run && (
     <TimeBar
+      key="time"
       run={run}
       at={at}
+      hash={hash}
       isPlaying={travel !== undefined}
       onTime={(to) => {
         setTravel(undefined);
@@ -159,13 +170,18 @@ export function Playground() {
         ))}
       </nav>
       {chapterId === LOAD && <LoadChapter onNextChapter={() => open(next)} />}
-      {scenario !== "" && run === undefined && (
-        <div class="stage running" role="status">
-          <span class="soft">{failure === "" && "Running the scenario …"}</span>
+      {chapterId !== LOAD && run === undefined && (
+        <div key="running" class="stage running" role="status">
+          <span class="soft">
+            {failure === undefined
+              ? "Running the scenario …"
+              : "There is no picture, because the scenario could not run."}
+          </span>
         </div>
       )}
       {run && (
         <div
+          key="picture"
           class={isFree ? "picture choosing" : "picture"}
           onClick={({ target }) => {
             // Keyboard users select the same nodes from a list.
@@ -192,13 +208,15 @@ export function Playground() {
       {/* A narrow window shows the time bar above the free-play buttons, which act at that time. */}
       {isFree && time}
       {chapterId !== LOAD && (
-        <div class="words">
-          <FrameCaption
-            frames={frames}
-            frame={shown}
-            onFrame={go}
-            onNextChapter={() => open(next)}
-          />
+        <div key="words" class="words">
+          {chapter && (
+            <FrameCaption
+              frames={frames}
+              frame={shown}
+              onFrame={go}
+              onNextChapter={() => open(next)}
+            />
+          )}
           {chapter && (
             <Choices
               chapter={chapter}
@@ -211,24 +229,28 @@ export function Playground() {
           )}
           {isFree && (
             <FreePlay
-              {...{ run, at, chosen }}
+              {...{ run, failure, at, chosen }}
               scenario={ownScenario}
               onChoose={setChosen}
+              onStop={() => setTravel(undefined)}
               onRun={(text, from, result) => {
-                setTravel(undefined);
-                setAt(from);
-                // This scenario has already run, so it plays at once.
-                if (text === ownScenario && run) play(run);
-                else plays.current = true;
-                // A moment without a run would remove the buttons, and the keyboard's focus with them.
-                if (result !== undefined) setDone({ scenario: text, run: result });
                 setOwnScenario(text);
+                setAt(from);
+                plays.current = result === undefined;
+                if (result === undefined) {
+                  setTravel(undefined);
+                  setStarts((count) => count + 1);
+                } else {
+                  // A moment without a run would remove the buttons, and the focus with them.
+                  setDone({ scenario: text, run: result });
+                  play(result);
+                }
               }}
             >
               {views}
             </FreePlay>
           )}
-          {failure !== "" && (
+          {!isFree && failure !== undefined && (
             <p class="failure" role="alert">
               {failure}
             </p>

@@ -10,24 +10,29 @@ export interface ReasonsProps {
   readonly about: string;
   readonly at: number;
   readonly scenario: string;
+  readonly isPlaying: boolean;
 }
 
 /** Explains the state at the current time, after the time has stopped changing for a moment. */
-export function Reasons({ observer, about, at, scenario }: ReasonsProps) {
-  const [lines, setLines] = useState<readonly string[]>([]);
+export function Reasons({ observer, about, at, scenario, isPlaying }: ReasonsProps) {
+  const [answer, setAnswer] = useState<{ subject: string; lines: readonly string[] }>();
+  const subject = `${observer} ${about} ${scenario}`;
   useEffect(() => {
+    if (isPlaying) return setAnswer(undefined);
     let isCurrent = true;
     const timer = setTimeout(() => {
       explainAt(scenario, at, observer, about).then(
-        (answer) => isCurrent && setLines(answer),
-        (error: Error) => isCurrent && setLines([error.message]),
+        (lines) => isCurrent && setAnswer({ subject, lines }),
+        (error: Error) => isCurrent && setAnswer({ subject, lines: [error.message] }),
       );
     }, 150);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [observer, about, at, scenario]);
+  }, [subject, at, isPlaying]);
+  const known = answer?.subject === subject ? answer.lines : ["…"];
+  const lines = isPlaying ? ["The reasons appear when playback stops."] : known;
   return (
     <div class="reasons" aria-live="polite">
       <h2>

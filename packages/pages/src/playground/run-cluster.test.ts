@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { nodeActions } from "./actions.tsx";
+import { nodeActions } from "./commands.ts";
 import { momentOf, viewsOf } from "./moment.ts";
 import { loadOf, runCluster } from "./run-cluster.ts";
 import { CLUSTER_CHAPTERS } from "./cluster-tour.ts";
@@ -42,7 +42,7 @@ it("marks the packets that are cut off", () => {
 it("offers a slow line that drops packets of its node, and shows it until it is restored", () => {
   const commandAt = (text: string, at: number): string => {
     const [run] = runCluster(text);
-    return nodeActions(run, at, "a", run.names).at(-1)?.[1] ?? "";
+    return nodeActions(run, at, "a").at(-1)?.command ?? "";
   };
   const start = "cluster a b c d preset=local seed=7\nrun 1s";
   const slowed = `${start}\n${commandAt(start, 1000)}\nrun 20s`;
@@ -56,6 +56,27 @@ it("offers a slow line that drops packets of its node, and shows it until it is 
   expect(lost.filter(({ from, to, at }) => (from !== "a" && to !== "a") || at > 21_000)).toEqual(
     [],
   );
+});
+
+it("shows the loss and the delay of the whole network at each time", () => {
+  const [run] = runCluster(
+    "cluster a b c seed=7 loss=7%\nrun 1s\nloss 30%\nlatency 50ms\nrun 1s\nloss a 90%\nrun 1s\ncalm",
+  );
+  const shown = [0, 1000, 2000, 3000].map((at) => {
+    const { lossPercent, delayMs } = momentOf(run, at);
+    return [lossPercent, delayMs];
+  });
+  expect(shown).toEqual([
+    [7, undefined],
+    [30, 50],
+    [30, 50],
+    [0, undefined],
+  ]);
+});
+
+it("ends a pause that has a duration", () => {
+  const [run] = runCluster("cluster a b c preset=local seed=7\npause a for 1s\nrun 3s");
+  expect([500, 2500].map((at) => momentOf(run, at).paused.has("a"))).toEqual([true, false]);
 });
 
 it.each(["cluster n1..n501 seed=1", "cluster a b seed=1\nrun 1h", "run 1s", "moon"])(

@@ -14,6 +14,8 @@ import { parseCommand, runScenarioWith, ScenarioRunner, sentence } from "hearsay
 import type { ScenarioLine } from "hearsay/internal";
 import type { WorldEvent, WorldSend } from "hearsay/sim";
 import { Explanations } from "./explanations.ts";
+import { networkAfter, NO_NETWORK } from "./network-state.ts";
+import type { NetworkState } from "./network-state.ts";
 import { commandLines, tooMuch } from "./scenario-lines.ts";
 import type { RunSpan } from "./scenario-lines.ts";
 
@@ -57,8 +59,9 @@ export interface ScenarioMark {
   /** The nodes that are down after the command. */
   readonly down: readonly string[];
   readonly paused: readonly string[];
-  /** The nodes that have a line with a limited rate. */
-  readonly limited: readonly string[];
+  /** The number of nodes that have been added so far. */
+  readonly size: number;
+  readonly network: NetworkState;
 }
 
 /** A node has declared itself degraded, or has recovered. */
@@ -131,6 +134,13 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
     const degraded = isDegraded ? [...before, node] : before.filter((name) => name !== node);
     conditions.push({ at: passed(), degraded });
   };
+  // A pause with a duration ends without a command.
+  const noteResumed = (node: string): void => {
+    const last = marks.at(-1);
+    if (!last?.paused.includes(node) || runner.cluster?.world.isPaused(node)) return;
+    const paused = last.paused.filter((name) => name !== node);
+    marks.push({ ...last, at: passed(), text: `resume ${node}`, paused });
+  };
   const runner: ScenarioRunner = new ScenarioRunner({
     wire: "objects",
     watch: {
@@ -142,7 +152,10 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
         if (event.type !== "degradedChanged") return;
         noteCondition(node, runner.cluster?.degraded(node).includes(node) === true);
       },
-      step: (node) => explanations.step(node),
+      step: (node) => {
+        explanations.step(node);
+        noteResumed(node);
+      },
       waited: () => {},
       sent: ({ node, to, packet }: WorldSend) => {
         const world = runner.cluster?.world;
@@ -160,7 +173,9 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
       },
     },
   });
-  const passed = (): number => (runner.cluster?.world.now ?? 0) - runner.startedAt;
+  // The rounding removes floating-point errors, so that a command after `run 4s` is at 4000.
+  const passed = (): number =>
+    Math.round(1e6 * ((runner.cluster?.world.now ?? 0) - runner.startedAt)) / 1e6;
   const carryOut = (line: ScenarioLine): string[] => {
     const from = passed();
     const output = runner.run(line);
@@ -180,7 +195,8 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
         text: line.text,
         down: world.names.filter((name) => !world.isAlive(name)),
         paused: world.names.filter((name) => world.isPaused(name)),
-        limited: limitedAfter(line, marks.at(-1)?.limited ?? []),
+        size: world.names.length,
+        network: networkAfter(line, marks.at(-1)?.network ?? NO_NETWORK),
       });
     }
     return output;
@@ -210,14 +226,6 @@ export function runCluster(text: string): readonly [run: ClusterRun, explain: Ex
     file,
   };
   return [run, (at, observer, about) => explanations.explain(startedAt + at, observer, about)];
-}
-
-function limitedAfter(line: ScenarioLine, before: readonly string[]): readonly string[] {
-  const command = parseCommand(line);
-  if (command.type === "calm") return [];
-  if (command.type !== "line") return before;
-  const others = before.filter((name) => !command.names.includes(name));
-  return command.bitsPerSecond === undefined ? others : [...others, ...command.names];
 }
 
 function viewsIn(

@@ -10,6 +10,15 @@
 import type { Run } from "./run.ts";
 import { scenarioLines } from "./scenario-lines.ts";
 
+/** The result of an edit. */
+export interface Changed {
+  readonly scenario: string;
+  /** The commands that the edit has removed. */
+  readonly removed?: readonly string[];
+  /** The index of the first line after an inserted command. */
+  readonly laterFrom?: number;
+}
+
 /** Commands take effect at multiples of this time, so that the text has short numbers. */
 const STEP_MS = 100;
 /**
@@ -18,28 +27,32 @@ const STEP_MS = 100;
  */
 const MIN_REMAINING = { cluster: 10_000, crowd: 10 };
 
+/** A command that sets the loss or the delay of the whole network. */
+const NETWORK_SETTING = /^(loss|latency) \S+$/u;
+
 /** Rounds `at` to the time at which a new command is inserted. */
-export function editTime({ type, endsAt }: Run, at: number): number {
-  const step = type === "crowd" ? 1 : STEP_MS;
-  return Math.min(endsAt, Math.round(at / step) * step);
+export function editTime(run: Run, at: number): number {
+  if (run.type === "crowd") return Math.min(run.endsAt, Math.floor(at));
+  // A new command follows the commands whose effect the picture already shows.
+  const shown = run.marks.findLast((mark) => mark.at <= at)?.at ?? 0;
+  return Math.min(run.endsAt, Math.max(shown, Math.round(at / STEP_MS) * STEP_MS));
 }
 
 /** @param time a time returned by `editTime` */
-export function withCommand(scenario: string, run: Run, time: number, command: string): string {
+export function withCommand(scenario: string, run: Run, time: number, command: string): Changed {
   const passes = (length: number): string =>
     run.type === "crowd" ? `run ${length} rounds` : `run ${timeText(length)}`;
   const lines: string[] = [];
   let missing = Math.max(0, MIN_REMAINING[run.type] - (run.endsAt - time));
-  let isAdded = false;
+  let laterFrom: number | undefined;
   for (const { number, text } of scenarioLines(scenario)) {
     const span = run.spans.find(({ line }) => line === number);
-    if (isAdded || span === undefined || span.to <= time) {
+    if (laterFrom !== undefined || span === undefined || span.to <= time) {
       lines.push(text);
       continue;
     }
-    isAdded = true;
     if (span.from < time) lines.push(passes(time - span.from));
-    lines.push(command);
+    laterFrom = append(lines, command);
     // Keep a `run until` command unchanged.
     if (/\buntil\b/u.test(text)) lines.push(text);
     else {
@@ -48,28 +61,25 @@ export function withCommand(scenario: string, run: Run, time: number, command: s
       if (isLast) missing = 0;
     }
   }
-  if (!isAdded) lines.push(command);
+  laterFrom ??= append(lines, command);
   if (missing > 0) lines.push(passes(missing));
-  return lines.join("\n");
+  return { scenario: lines.join("\n"), laterFrom };
+}
+
+/**
+ * Appends a command, and returns the new number of lines. A repeated press of a button, or a new
+ * value of a field, replaces the command of the same time.
+ */
+function append(lines: string[], command: string): number {
+  const added = command.split("\n");
+  const before = lines.slice(-added.length).join("\n");
+  const kindOf = (text: string): string => NETWORK_SETTING.exec(text)?.[1] ?? text;
+  if (kindOf(before) === kindOf(command)) lines.length -= added.length;
+  return lines.push(...added);
 }
 
 function timeText(ms: number): string {
   return ms % 1000 === 0 ? `${ms / 1000}s` : `${Math.round(ms)}ms`;
-}
-
-/**
- * Returns the number of nodes: 6 for `cluster n1..n6`, 400 for `crowd 400 rumor`, and `undefined`
- * if the nodes have other names.
- */
-export function sizeOf(scenario: string): number | undefined {
-  const [, crowd, cluster] =
-    /^\s*(?:crowd (\d+)|cluster n1\.\.n(\d+)(?: [a-zA-Z]+=|$))/mu.exec(scenario) ?? [];
-  const size = Number(crowd ?? cluster);
-  return size > 0 ? size : undefined;
-}
-
-export function withSize(scenario: string, size: number): string {
-  return scenario.replace(/^(\s*crowd |\s*cluster n1\.\.n)\d+/mu, `$1${size}`);
 }
 
 /** Returns the value of an option of the first command, as it is written. */

@@ -25,6 +25,8 @@ export interface ScenarioWorker {
   close(): void;
 }
 
+const NO_WORKER = "The simulator (worker.js) did not load. Reload the page.";
+
 export function openWorker(): ScenarioWorker {
   const worker = new Worker("worker.js", { type: "module" });
   const waiting = new Map<number, (answer: Answer) => void>();
@@ -33,6 +35,14 @@ export function openWorker(): ScenarioWorker {
     waiting.get(data.id)?.(data);
     waiting.delete(data.id);
   });
+  // The worker catches the errors of scenarios, so this event means that its script did not load.
+  let isBroken = false;
+  const failAll = (): void => {
+    isBroken = true;
+    for (const [id, settle] of waiting) settle({ id, failure: NO_WORKER });
+    waiting.clear();
+  };
+  worker.addEventListener("error", failAll);
   return {
     ask: <T>(question: Question) => {
       const id = ++questions;
@@ -44,6 +54,7 @@ export function openWorker(): ScenarioWorker {
           if ("failure" in answer) reject(new Error(answer.failure));
           else resolve(answer.value as T);
         });
+        if (isBroken) failAll();
       });
     },
     close: () => worker.terminate(),

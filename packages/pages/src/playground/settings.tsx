@@ -2,10 +2,14 @@
  * Fields for the options of a scenario's first command. A change runs the scenario again.
  * @module
  */
-import { useState } from "preact/hooks";
-import { optionOf, sizeOf, withOption, withSize } from "./scenario-edit.ts";
+import { RUMOR_DEFAULTS } from "hearsay/internal";
+import { Message, NumberField } from "./controls.tsx";
+import type { Editor } from "./controls.tsx";
+import type { Edit } from "./edit-queue.ts";
+import { optionOf, withOption } from "./scenario-edit.ts";
+import { sizeOf, withSize } from "./scenario-size.ts";
 
-interface NumberField {
+interface NumberOption {
   readonly name: string;
   readonly label: string;
   readonly least: number;
@@ -21,14 +25,16 @@ const LOSS = { name: "loss", label: "Loss, %", least: 0, most: 90, unit: "%", us
 const SEED = { name: "seed", label: "Seed", least: 0, most: 9999, usual: 1 };
 
 /** The fields of each protocol, keyed by its name in `STARTS`. */
-const FIELDS: Readonly<Record<string, readonly NumberField[]>> = {
-  Membership: [
-    LOSS,
-    { name: "latency", label: "Delay, ms", least: 0, most: 2000, unit: "ms", usual: 1 },
-    SEED,
-  ],
+const FIELDS: Readonly<Record<string, readonly NumberOption[]>> = {
+  Membership: [SEED],
   Rumor: [
-    { name: "k", label: "Useless contacts until a node stops", least: 1, most: 9, usual: 1 },
+    {
+      name: "k",
+      label: "Useless contacts until a node stops",
+      least: 1,
+      most: 9,
+      usual: RUMOR_DEFAULTS.k,
+    },
     LOSS,
     SEED,
   ],
@@ -41,50 +47,33 @@ const DIRECTIONS = ["push", "pull", "pushPull"];
 export interface SettingsProps {
   readonly scenario: string;
   readonly protocol: string;
-  onScenario(scenario: string): void;
+  readonly editor: Editor;
 }
 
-export function Settings({ scenario, protocol, onScenario }: SettingsProps) {
+export function Settings({ scenario, protocol, editor }: SettingsProps) {
   const size = sizeOf(scenario);
-  const direction = optionOf(scenario, "direction");
   return (
     <div class="settings" role="group" aria-label="Settings">
       {size !== undefined && (
-        <Field
+        <NumberField
           label="Nodes"
           least={protocol === "Plumtree" ? 10 : 2}
           most={protocol === "Membership" ? 500 : 1000}
           value={size}
-          onValue={(value) => onScenario(withSize(scenario, value))}
+          editor={editor}
+          editOf={(nodes) => ({ at: 0, apply: (latest) => withSize(latest, nodes) })}
         />
       )}
-      {protocol === "Anti-entropy" && (
-        <label>
-          Direction
-          <select
-            value={direction ?? "pushPull"}
-            onChange={({ currentTarget }) =>
-              onScenario(withOption(scenario, "direction", currentTarget.value))
-            }
-          >
-            {DIRECTIONS.map((name) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
-        </label>
-      )}
+      {protocol === "Anti-entropy" && <Direction {...{ scenario, editor }} />}
       {(FIELDS[protocol] ?? []).map(({ name, label, least, most, unit = "", usual }) => {
-        const written = optionOf(scenario, name) ?? `${usual}${unit}`;
-        const value = written.endsWith(unit)
-          ? Number(written.slice(0, -unit.length || undefined))
-          : NaN;
-        // Other forms, such as `latency=1..10ms`, can be edited only in the text.
+        const value = Number.parseFloat(optionOf(scenario, name) ?? String(usual));
+        // The text's own message explains an option that is not a number.
         if (Number.isNaN(value)) return null;
         return (
-          <Field
+          <NumberField
             key={name}
-            {...{ label, least, most, value }}
-            onValue={(chosen) => onScenario(withOption(scenario, name, `${chosen}${unit}`))}
+            {...{ label, least, most, value, editor }}
+            editOf={(entered) => optionEdit(name, `${entered}${unit}`)}
           />
         );
       })}
@@ -92,34 +81,29 @@ export function Settings({ scenario, protocol, onScenario }: SettingsProps) {
   );
 }
 
-interface FieldProps {
-  readonly label: string;
-  readonly least: number;
-  readonly most: number;
-  readonly value: number;
-  onValue(value: number): void;
+function Direction({ scenario, editor }: Omit<SettingsProps, "protocol">) {
+  const control = "Direction";
+  const state = editor.stateOf(control);
+  return (
+    <>
+      <label>
+        {control}
+        <select
+          value={state.value ?? optionOf(scenario, "direction") ?? "pushPull"}
+          onChange={({ currentTarget: { value } }) =>
+            editor.add({ control, value, ...optionEdit("direction", value) })
+          }
+        >
+          {DIRECTIONS.map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </label>
+      <Message state={state} />
+    </>
+  );
 }
 
-function Field({ label, least, most, value, onValue }: FieldProps) {
-  // Keep the user's input in state, because the page re-renders constantly during playback and
-  // would overwrite it.
-  const [typed, type] = useState<string>();
-  return (
-    <label>
-      {label}
-      <input
-        type="number"
-        min={least}
-        max={most}
-        value={typed ?? value}
-        onInput={({ currentTarget }) => type(currentTarget.value)}
-        onChange={({ currentTarget: { valueAsNumber } }) => {
-          type(undefined);
-          // If the field is empty, it reverts to the previous value.
-          if (Number.isNaN(valueAsNumber)) return;
-          onValue(Math.round(Math.min(most, Math.max(least, valueAsNumber))));
-        }}
-      />
-    </label>
-  );
+function optionEdit(name: string, value: string): Pick<Edit, "at" | "apply"> {
+  return { at: 0, apply: (scenario) => ({ scenario: withOption(scenario, name, value) }) };
 }

@@ -34,12 +34,14 @@ const LINES = [
 ] as const;
 type LineType = (typeof LINES)[number][0];
 
+const OPINIONS = ["alive", "suspect", "dead"] as const;
+
 export interface StageProps {
   readonly names: readonly string[];
   readonly moment: Moment;
   readonly at: number;
   readonly chosen: string | undefined;
-  /** If set, each node has the colour of the state in which it sees one member. */
+  /** If set, each node has the colour of the state in which it sees `chosen`. */
   readonly views: ReadonlyMap<string, MemberState> | undefined;
 }
 
@@ -49,19 +51,23 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
     () => ringPlaces(names, [WIDTH / 2, HEIGHT / 2], RADIUS),
     [names],
   );
-  const off = [...down].map((name) => `${name} is dead`);
-  const still = [...paused].map((name) => `${name} is paused`);
-  const sick = [...degraded].map((name) => `${name} is degraded`);
-  const slow = [...limited].map((name) => `${name} has a slow line`);
-  const label = [`${names.length} nodes`, ...off, ...still, ...sick, ...slow].join("; ");
+  const isNamed = size > MIN_NAMED;
+  const signs = [
+    ["is-dead", "is dead", down],
+    ["is-paused", "is paused", paused],
+    ["is-degraded", "is degraded", degraded],
+    ["is-limited", "has a slow line", limited],
+  ] as const;
+  const facts = signs.flatMap(([, text, nodes]) => [...nodes].map((name) => `${name} ${text}`));
+  const label = [`${names.length} nodes`, ...facts].join("; ");
   return (
-    <figure class="crowd">
+    <figure class={views ? "crowd opinions" : "crowd"}>
       <svg class="stage ring" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
         <Packets {...{ moment, at, places }} />
         {names.map((name) => {
           const [x, y] = places.get(name) ?? [0, 0];
           const state = down.has(name) ? "dead" : paused.has(name) ? "suspect" : "alive";
-          const view = down.has(name) ? undefined : views?.get(name);
+          const view = state === "alive" ? views?.get(name) : undefined;
           return (
             <g
               key={name}
@@ -73,22 +79,16 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
               {degraded.has(name) && (
                 <g class="degraded">
                   <circle r={size + 4} />
-                  {size > MIN_NAMED && (
-                    <text y={y < HEIGHT / 2 ? size + 20 : -size - 10}>degraded</text>
-                  )}
+                  {isNamed && <text y={y < HEIGHT / 2 ? size + 20 : -size - 10}>degraded</text>}
                 </g>
               )}
               {limited.has(name) && (
                 <g class="limited">
                   <circle r={size + 8} />
-                  {size > MIN_NAMED && (
-                    <text y={y < HEIGHT / 2 ? size + 36 : -size - 26}>slow line</text>
-                  )}
+                  {isNamed && <text y={y < HEIGHT / 2 ? size + 36 : -size - 26}>slow line</text>}
                 </g>
               )}
-              {size > MIN_NAMED && (
-                <text dy="5">{name.length > 6 ? `${name.slice(0, 5)}…` : name}</text>
-              )}
+              {isNamed && <text dy="5">{name.length > 6 ? `${name.slice(0, 5)}…` : name}</text>}
             </g>
           );
         })}
@@ -101,6 +101,25 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
             </li>
           ))}
         </ul>
+        {views && (
+          <ul>
+            <li>A living node</li>
+            {OPINIONS.map((opinion) => (
+              <li key={opinion}>
+                <i class={`sees-${opinion}`} aria-hidden="true" /> sees {chosen} {opinion}
+              </li>
+            ))}
+          </ul>
+        )}
+        {views && (
+          <ul>
+            {signs.map(([sign, text]) => (
+              <li key={sign}>
+                <i class={sign} aria-hidden="true" /> {text}
+              </li>
+            ))}
+          </ul>
+        )}
       </figcaption>
     </figure>
   );

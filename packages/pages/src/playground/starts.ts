@@ -2,6 +2,7 @@
  * The initial scenarios of free play, one for each protocol.
  * @module
  */
+import { commandLines } from "./scenario-lines.ts";
 
 export const FIRST_SCENARIO = "cluster n1..n6 preset=local seed=7 latency=20ms\nrun 20s";
 
@@ -19,10 +20,12 @@ export const STARTS: readonly (readonly [protocol: string, scenario: string])[] 
   ["Average", "crowd 400 average seed=7\nrun 20 rounds"],
 ];
 
-/** The name of the protocol that a scenario shows. */
-export function protocolOf(scenario: string): string {
-  const first = scenario.split("\n").find((line) => /^\s*[^#\s]/u.test(line)) ?? "";
-  const [, name = ""] = /^\s*crowd \d+ ([\w-]+)/u.exec(first) ?? [];
-  const found = STARTS.find(([, start]) => name !== "" && start.includes(` ${name} `));
-  return found?.[0] ?? "Membership";
+/** The name of the protocol that a scenario shows, or `undefined` if its first command is invalid. */
+export function protocolOf(scenario: string): string | undefined {
+  const kindOf = (text: string): string | undefined => {
+    const [verb, , name] = commandLines(text)[0]?.text.split(/\s+/u) ?? [];
+    return verb === "crowd" ? `crowd ${name}` : verb;
+  };
+  const kind = kindOf(scenario);
+  return STARTS.find(([, start]) => kindOf(start) === kind)?.[0];
 }

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { CrowdRun } from "./run-crowd.ts";
+import { NO_NETWORK } from "./network-state.ts";
 import type { ClusterRun } from "./run-cluster.ts";
 import { stepFrom } from "./steps.ts";
 
@@ -11,7 +12,7 @@ const CLUSTER: ClusterRun = {
   packets: [],
   starts: [],
   views: [view(-5, "joins"), view(1000, "suspects b"), view(1005, "suspects b"), view(2000, "")],
-  marks: [{ at: 500, text: "kill b", down: ["b"], paused: [], limited: [] }],
+  marks: [{ at: 500, text: "kill b", down: ["b"], paused: [], size: 2, network: NO_NETWORK }],
   conditions: [],
   spans: [],
   endsAt: 3000,

@@ -14,11 +14,34 @@ export interface TimeBarProps {
   readonly run: Run;
   readonly at: number;
   readonly isPlaying: boolean;
+  /** The URL fragment that leads to what the page shows. */
+  readonly hash: string;
   onTime(at: number): void;
   onPlay(): void;
 }
 
-export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
+/** The arrow keys move the time of a cluster by the resolution at which the page shows it. */
+const ARROW_MS: Readonly<Record<string, number>> = {
+  ArrowLeft: -100,
+  ArrowDown: -100,
+  ArrowRight: 100,
+  ArrowUp: 100,
+};
+
+export function TimeBar({ run, at, isPlaying, hash, onTime, onPlay }: TimeBarProps) {
+  if (run.endsAt === 0) {
+    const example = run.type === "crowd" ? "run 10 rounds" : "run 10s";
+    return (
+      <section class="time" aria-label="Time">
+        <p>
+          <span>
+            No time passes in this scenario. To play it, add a line such as <code>{example}</code>.
+          </span>
+          <CopyLink hash={hash} />
+        </p>
+      </section>
+    );
+  }
   const isCrowd = run.type === "crowd";
   const timeText = isCrowd ? `round ${Math.floor(at)}` : `${(at / 1000).toFixed(1)} seconds`;
   return (
@@ -28,6 +51,7 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
           <button
             type="button"
             aria-label="previous step"
+            aria-disabled={at <= 0}
             onClick={() => onTime(stepFrom(run, at, -1))}
           >
             ‹
@@ -38,13 +62,14 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
           <button
             type="button"
             aria-label="following step"
+            aria-disabled={at >= run.endsAt}
             onClick={() => onTime(stepFrom(run, at, 1))}
           >
             ›
           </button>
         </span>
         <span>
-          <Traffic run={run} at={at} /> · <CopyLink />
+          <Traffic run={run} at={at} /> · <CopyLink hash={hash} />
         </span>
       </p>
       <div>
@@ -60,7 +85,13 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
           min={0}
           max={run.endsAt}
           step={isCrowd ? 1 : 10}
-          value={at}
+          value={isCrowd ? Math.floor(at) : at}
+          onKeyDown={(event) => {
+            const ms = ARROW_MS[event.key];
+            if (isCrowd || ms === undefined || event.altKey) return;
+            event.preventDefault();
+            onTime(Math.min(run.endsAt, Math.max(0, at + ms)));
+          }}
           onInput={(event) => onTime(event.currentTarget.valueAsNumber)}
         />
       </div>
@@ -106,18 +137,35 @@ function Reports({ run, at }: { run: ClusterRun; at: number }) {
 }
 
 /** Copies the URL of the page, which contains the whole scenario. */
-function CopyLink() {
-  const [isCopied, setCopied] = useState(false);
-  const copy = (): void => {
-    navigator.clipboard.writeText(location.href).then(
-      () => setCopied(true),
-      // If copying fails, users can still copy the address from the browser's address bar.
-      () => setCopied(false),
-    );
+function CopyLink({ hash }: { hash: string }) {
+  const [outcome, setOutcome] = useState<"copied" | "refused">();
+  const copy = async (): Promise<void> => {
+    // The address lags behind during playback.
+    history.replaceState(null, "", hash);
+    try {
+      // A page that is served without HTTPS has no `clipboard`.
+      await navigator.clipboard.writeText(new URL(hash, location.href).href);
+      setOutcome("copied");
+    } catch {
+      setOutcome("refused");
+    }
   };
   return (
-    <button type="button" class="link" onClick={copy} onBlur={() => setCopied(false)}>
-      {isCopied ? "link copied" : "copy link"}
-    </button>
+    <>
+      <button
+        type="button"
+        class="link"
+        onClick={() => void copy()}
+        onBlur={() => setOutcome(undefined)}
+      >
+        {outcome === "copied" ? "link copied" : "copy link"}
+      </button>
+      {outcome === "refused" && (
+        <span class="failure" role="alert">
+          {" "}
+          The browser does not allow copying. Copy the link from the address bar.
+        </span>
+      )}
+    </>
   );
 }

@@ -24,7 +24,8 @@ export function useTravel(
     if (travel === undefined) return undefined;
     let before = performance.now();
     let request = requestAnimationFrame(function step(now) {
-      const moved = Math.min(time.current + (now - before) * travel.speed, travel.to);
+      // The first frame may have begun before this effect, and the time must not go back.
+      const moved = Math.min(time.current + Math.max(0, now - before) * travel.speed, travel.to);
       before = now;
       onTime(moved);
       if (moved >= travel.to) onEnd();
