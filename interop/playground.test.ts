@@ -461,6 +461,29 @@ describe.skipIf(lacksChromium)("the playground", () => {
     expect(await page.getByRole("alert").count()).toBe(0);
   });
 
+  it("abandons a long run when the user opens something else", async () => {
+    const story = `${SIX}\npartition n1..n3 | n4..n6\nrun 200s`;
+    const page = await open(linkTo(story));
+    await page.getByRole("slider").waitFor();
+    const [busy] = page.workers();
+    await enter(page, "Nodes", "500");
+    await page.getByText("Running the changed scenario").waitFor();
+    await Promise.all([busy?.waitForEvent("close"), button(page, "Try it yourself").click()]);
+    await until(async () => expect(await field(page, "Nodes").inputValue()).toBe("6"));
+    await enter(page, "Nodes", "7");
+    await hasText(page, /^cluster n1\.\.n7 /u);
+  });
+
+  it("compares the scenarios of a chapter from the keyboard", async () => {
+    const page = await open("#rumor/1/9");
+    await button(page, "A rumor").click();
+    await page.getByRole("radio", { checked: true }).press("ArrowDown");
+    await page.waitForURL(/#rumor\/1\/2$/u);
+    await page.getByRole("slider").waitFor();
+    await until(async () => expect(await page.locator(".choices").innerText()).not.toContain("…"));
+    expect(await page.locator(":focus:checked").count()).toBe(1);
+  });
+
   it("does not overwrite text that has not run yet", async () => {
     const page = await open("#free");
     await page.getByRole("textbox").fill(`${SIX}\nrun 5s`);

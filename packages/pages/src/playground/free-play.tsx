@@ -20,6 +20,8 @@ export interface FreePlayProps {
   readonly run: Run | undefined;
   /** Why the scenario cannot run. */
   readonly failure: string | undefined;
+  /** Increases whenever a scenario starts from its beginning, which discards all edits. */
+  readonly starts: number;
   readonly at: number;
   readonly chosen: string;
   onChoose(node: string): void;
@@ -36,11 +38,9 @@ const FILES = "the files";
 const HAS_DRAFT = "The scenario's text has changes that have not run yet. Press Run first.";
 
 export function FreePlay(props: FreePlayProps) {
-  const { scenario, run, failure, at, chosen, onChoose, onStop, onRun, children } = props;
+  const { scenario, run, failure, starts, at, chosen, onChoose, onStop, onRun, children } = props;
   const [draft, setDraft] = useState<string>();
-  /** Counts the scenarios that were opened, because each starts with fresh fields. */
-  const [opened, setOpened] = useState(0);
-  const edits = useEditQueue(onRun);
+  const edits = useEditQueue(starts, onRun);
   const text = draft ?? scenario;
   const editor: Editor = {
     stateOf: (control) => edits.stateOf(control),
@@ -54,9 +54,7 @@ export function FreePlay(props: FreePlayProps) {
     },
   };
   const open = (other: string): void => {
-    edits.clear();
     setDraft(undefined);
-    setOpened((count) => count + 1);
     onRun(other, 0);
   };
   const openFile = (input: HTMLInputElement): void => {
@@ -94,7 +92,7 @@ export function FreePlay(props: FreePlayProps) {
           </button>
         ))}
       </div>
-      <div key={opened}>
+      <div key={starts}>
         {protocol !== undefined && <Settings {...{ scenario, protocol, editor }} />}
         {run && <Actions {...{ run, at, chosen, editor, onChoose }} />}
       </div>
@@ -141,7 +139,7 @@ export function FreePlay(props: FreePlayProps) {
   );
 }
 
-function useEditQueue(onDone: FreePlayProps["onRun"]): EditQueue {
+function useEditQueue(starts: number, onDone: FreePlayProps["onRun"]): EditQueue {
   const [, setChanges] = useState(0);
   const latest = useRef(onDone);
   latest.current = onDone;
@@ -152,8 +150,8 @@ function useEditQueue(onDone: FreePlayProps["onRun"]): EditQueue {
         done: (...result) => latest.current(...result),
       }),
   );
-  // A late result must not move the time of another chapter.
-  useLayoutEffect(() => () => edits.clear(), []);
+  // A late result must not replace another scenario, or move the time of another chapter.
+  useLayoutEffect(() => () => edits.clear(), [starts]);
   return edits;
 }
 

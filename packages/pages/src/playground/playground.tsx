@@ -15,7 +15,7 @@ import { hashOf, placeOf } from "./place.ts";
 import type { Run } from "./run.ts";
 import { Stage } from "./stage.tsx";
 import { FIRST_SCENARIO } from "./starts.ts";
-import { runText } from "./scenario-worker.ts";
+import { abandonRuns, runText } from "./scenario-worker.ts";
 import { TimeBar } from "./time-bar.tsx";
 import { CHAPTERS, CONTENTS, FREE, LOAD } from "./tour.ts";
 import { useTravel } from "./use-travel.ts";
@@ -107,14 +107,18 @@ export function Playground() {
     list.scrollLeft = shownNow.offsetLeft - (list.clientWidth - shownNow.offsetWidth) / 2;
   }, [chapterId]);
 
-  const open = (id: string): void => {
+  const startAgain = (): void => {
+    abandonRuns();
     setTravel(undefined);
+    setStarts((count) => count + 1);
+  };
+  const open = (id: string): void => {
+    startAgain();
     plays.current = id === FREE && !prefersReducedMotion();
     setChapter(id);
     setChoice(0);
     setFrame(0);
     setAt(0);
-    setStarts((count) => count + 1);
   };
   const go = (to: number): void => {
     const target = frames[to]?.at;
@@ -219,6 +223,7 @@ export function Playground() {
           )}
           {chapter && (
             <Choices
+              key={starts}
               chapter={chapter}
               choice={choice}
               onChoice={(to) => {
@@ -229,7 +234,7 @@ export function Playground() {
           )}
           {isFree && (
             <FreePlay
-              {...{ run, failure, at, chosen }}
+              {...{ run, failure, at, chosen, starts }}
               scenario={ownScenario}
               onChoose={setChosen}
               onStop={() => setTravel(undefined)}
@@ -237,10 +242,8 @@ export function Playground() {
                 setOwnScenario(text);
                 setAt(from);
                 plays.current = result === undefined;
-                if (result === undefined) {
-                  setTravel(undefined);
-                  setStarts((count) => count + 1);
-                } else {
+                if (result === undefined) startAgain();
+                else {
                   // A moment without a run would remove the buttons, and the focus with them.
                   setDone({ scenario: text, run: result });
                   play(result);

@@ -28,10 +28,10 @@ export interface ScenarioWorker {
 const NO_WORKER = "The simulator (worker.js) did not load. Reload the page.";
 
 export function openWorker(): ScenarioWorker {
-  const worker = new Worker("worker.js", { type: "module" });
+  const thread = new Worker("worker.js", { type: "module" });
   const waiting = new Map<number, (answer: Answer) => void>();
   let questions = 0;
-  worker.addEventListener("message", ({ data }: MessageEvent<Answer>) => {
+  thread.addEventListener("message", ({ data }: MessageEvent<Answer>) => {
     waiting.get(data.id)?.(data);
     waiting.delete(data.id);
   });
@@ -42,13 +42,13 @@ export function openWorker(): ScenarioWorker {
     for (const [id, settle] of waiting) settle({ id, failure: NO_WORKER });
     waiting.clear();
   };
-  worker.addEventListener("error", failAll);
+  thread.addEventListener("error", failAll);
   return {
     ask: <T>(question: Question) => {
       const id = ++questions;
       // A worker always has the origin of this page.
       // oxlint-disable-next-line unicorn/require-post-message-target-origin
-      worker.postMessage({ id, question });
+      thread.postMessage({ id, question });
       return new Promise<T>((resolve, reject) => {
         waiting.set(id, (answer) => {
           if ("failure" in answer) reject(new Error(answer.failure));
@@ -57,24 +57,42 @@ export function openWorker(): ScenarioWorker {
         if (isBroken) failAll();
       });
     },
-    close: () => worker.terminate(),
+    close: () => thread.terminate(),
   };
 }
 
 /** The worker that runs all scenarios. Long measurements start a separate worker. */
-const { ask } = openWorker();
+let worker = openWorker();
 
 /** A cache of the latest runs, because users who compare scenarios switch between them. */
 const runs = new Map<string, Promise<Run>>();
 /** The cache holds more runs than any chapter has scenarios. */
 const MAX_RUNS = 12;
 
+/** The scenarios whose runs the worker has not finished. */
+const unfinished = new Set<string>();
+
 export function runText(text: string): Promise<Run> {
-  const run = runs.get(text) ?? ask<Run>({ type: "run", text });
+  const known = runs.get(text);
+  if (known !== undefined) return known;
+  const run = worker.ask<Run>({ type: "run", text }).finally(() => unfinished.delete(text));
+  unfinished.add(text);
   runs.set(text, run);
   const [oldest] = runs.keys();
   if (runs.size > MAX_RUNS && oldest !== undefined) runs.delete(oldest);
   return run;
+}
+
+/**
+ * Stops the unfinished runs, whose promises then never settle. A large cluster can take a minute,
+ * and the next scenario would have to wait for it.
+ */
+export function abandonRuns(): void {
+  if (unfinished.size === 0) return;
+  worker.close();
+  worker = openWorker();
+  for (const text of unfinished) runs.delete(text);
+  unfinished.clear();
 }
 
 export const explainAt = (
@@ -82,4 +100,4 @@ export const explainAt = (
   at: number,
   observer: string,
   about: string,
-): Promise<string[]> => ask({ type: "explain", text, at, observer, about });
+): Promise<string[]> => worker.ask({ type: "explain", text, at, observer, about });
