@@ -50,6 +50,16 @@ test.for([false, true])(
   },
 );
 
+test.for([false, true])(
+  "an uncommitted state that yields is reported only if its leader has long been silent: %s",
+  (isLong) => {
+    const step = new LedRing().leaderless();
+    step.ring.committed = undefined;
+    abandonHistory(step.at(step.ring.leaderlessSince + step.timing.graceMs - Number(!isLong)), "d");
+    expect(step.eventsOf("ringMemoryLost")).toHaveLength(Number(isLong));
+  },
+);
+
 test("a map no longer counts as lent after its ring is left", () => {
   const step = new LedRing();
   step.cluster.acquiredRings.add("r");

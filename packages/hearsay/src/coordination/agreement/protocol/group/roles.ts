@@ -14,6 +14,7 @@
  * @module
  */
 import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
+import { isLongLeaderless } from "../consensus/election-rank.ts";
 import { dropLeases } from "../grants/follower-leases.ts";
 import { endRetirement, reviewClaims } from "../grants/own-claims.ts";
 import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
@@ -159,8 +160,11 @@ export function abandonHistory(step: RingStep, winner: string): void {
   const { name: ring, committed, replicated, rule } = step.ring;
   // After a restart, only the records show that the ring has acted. The other ring already has
   // these records if it started from this node's snapshot.
-  const hasRecords = (replicated?.records.size ?? 0) > 0 && !step.cluster.acquiredRings.has(ring);
-  const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
+  const hasRecords = (replicated?.records.size ?? 0) > 0;
+  // A node that has lost its leader may have missed the commit of the state that it has accepted.
+  const mayHaveActed = hasRecords || (replicated !== undefined && isLongLeaderless(step));
+  const isLent = step.cluster.acquiredRings.has(ring);
+  const hasActed = isLeased(rule) && (committed !== undefined || (mayHaveActed && !isLent));
   const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
   if (replicated !== undefined && isLeased(rule)) limitMemory(step, step.now);
   if (hasActed) abandonRecords(step);
