@@ -62,6 +62,15 @@ test(
   HOUR_MS,
 );
 
+test.for([
+  ["the row of a restarted subscriber is replaced", 5_900_058],
+  ["the tree changes", 5_900_199],
+  ["a restarted subscriber is on a slow line", 5_900_442],
+] as const)("a request that waits for a full session is answered although %s", async ([, seed]) => {
+  const trial = topicTrial(seed, { delivered: 0, relayed: 0, missed: 0 }, true);
+  expect(await runTrial(trial, planWithLines(seed, [2, 6]))).not.toHaveProperty("error");
+});
+
 test.runIf(isNightly)(
   "among subscribers that pass messages on over slow lines",
   async () => {

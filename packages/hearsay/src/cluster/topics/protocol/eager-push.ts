@@ -15,6 +15,7 @@ import type { SilentRelays } from "./silent-relays.ts";
 import { ageOf, isRelay, payloadsOf, batchAt, streamEndOf } from "./stream.ts";
 import type { KeptBatch, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
+import { notKept } from "./wire.ts";
 import type { PubSubContext, BatchMessage } from "./wire.ts";
 
 /**
@@ -56,9 +57,9 @@ export class EagerPush {
    * Recomputes the edges of a stream if they are outdated. Call this before appending a batch,
    * because the batch carries the new reach to each receiver.
    */
-  refresh(stream: TopicStream): void {
+  refresh(stream: TopicStream, context: PubSubContext): void {
     if (stream.feedsVersion === this.version || !stream.feeds.some(isRelay)) return;
-    this.reshape(stream, stream.head + 1);
+    this.reshape(stream, stream.head + 1, context);
   }
 
   /**
@@ -80,6 +81,7 @@ export class EagerPush {
   reshape(
     stream: TopicStream,
     from: number,
+    context: PubSubContext,
     isSubscriber: (peer: PeerId) => boolean = () => true,
   ): StreamFeed[] {
     const changed: StreamFeed[] = [];
@@ -95,9 +97,22 @@ export class EagerPush {
       const stays = !feed.isTree && isSubscriber(feed.peer);
       if (stays && !feeds.some(({ peer }) => peer === feed.peer)) feeds.push(feed);
     }
-    stream.feeds = feeds;
+    this.replaceFeeds(stream, feeds, context);
     stream.feedsVersion = this.version;
     return changed;
+  }
+
+  /**
+   * Replaces the edges of a stream. A peer whose edge ends before it was sent all batches is told
+   * so, because it may have asked for them, and would keep waiting for this node.
+   */
+  replaceFeeds(stream: TopicStream, feeds: StreamFeed[], { effects }: PubSubContext): void {
+    const { feeds: before, head, name } = stream;
+    stream.feeds = feeds;
+    for (const { peer, next } of before) {
+      if (next > head || feedOf(stream, peer) !== undefined) continue;
+      if (this.#queues.isWaiting(peer, name.id)) effects.post(peer, notKept(name.id));
+    }
   }
 
   /**

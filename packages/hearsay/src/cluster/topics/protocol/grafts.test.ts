@@ -1,4 +1,3 @@
-import { NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { Grafts } from "./grafts.ts";
 import { TopicStreams } from "./streams.ts";
@@ -49,7 +48,6 @@ test("a graft that is pruned before its answer is made again", () => {
   const { grafts, stream, context, asked, announce, run } = subscriber();
   announce(PUBLISHER, 5);
   run(5000);
-  expect(grafts.deadline).toBe(NEVER);
   grafts.prune(stream, context);
   run(1000);
   expect(asked).toEqual(["publisher from 1", "publisher from 1"]);
@@ -63,6 +61,17 @@ test("a graft waits for the run that is arriving, but not for later runs", () =>
   expect(asked).toEqual([]);
   run(1);
   expect(asked).toEqual(["b from 1"]);
+});
+
+test("a graft is repeated only after three batches that may precede its answer", () => {
+  const { context, asked, announce, run } = subscriber();
+  announce(PUBLISHER, 5);
+  run(0);
+  context.effects.arrivingSince = () => (context.now - (context.now % 20_000)) as Instant;
+  run(59_999);
+  expect(asked).toHaveLength(1);
+  run(1);
+  expect(asked).toHaveLength(2);
 });
 
 test("a source that has sent all that it has is followed by one that has more", () => {
@@ -82,7 +91,7 @@ test("the publisher is asked when the only other source is silent, and is awaite
   const { asked, announce, run } = subscriber();
   announce(B, 5);
   expect(run(600_000)).toBeUndefined();
-  expect(asked).toEqual(["b from 1", "publisher from 1"]);
+  expect(asked).toEqual(["b from 1", ...Array(8).fill("publisher from 1")]);
 });
 
 test("a publisher that has left without an answer is not awaited", () => {
@@ -102,7 +111,7 @@ test("other subscribers are asked, once each, before a gap is given up", () => {
   members.delete("publisher");
   grafts.onSourceLost(PUBLISHER, context.now);
   grafts.onEnded(PUBLISHER, context.now);
-  expect(run(60_000)).toBeUndefined();
+  expect(run(6000)).toBeUndefined();
   for (const peer of subscribers) grafts.onSourceLost(peer, context.now, 7);
   expect(run(7000)).toBe(5);
   expect(asked).toEqual(["publisher from 1", "b from 1", "c from 1"]);

@@ -5,6 +5,9 @@
  *     announced ── the tree delivers nothing in time ──▶ graft a source
  *     graft ────── no answer, or not in its log ───────▶ graft the next source, the publisher last
  *
+ * A gap always has a timer. The last source is asked again and again, because a source can drop a
+ * request without the subscriber noticing.
+ *
  * A subscriber whose source has evicted the messages asks the publisher next, if the stream is paced.
  * Only the publisher holds messages beyond its log, and each other source would fill a slow line with
  * messages that follow the gap.
@@ -40,6 +43,12 @@ import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
  * long enough to open a connection between continents.
  */
 const NEXT_SOURCE_MS = RESPONSE_MS;
+/**
+ * A request is repeated once the doubling interval between its checks has reached this time. That
+ * is the third check, and each check waits for the batches that are arriving, so an answer that is
+ * merely queued on a slow line is rarely sent twice.
+ */
+const REPEAT_MS = 4 * NEXT_SOURCE_MS;
 /**
  * The maximum number of nodes other than the publisher from which a node can request a publisher's
  * missing messages. A further node replaces the node that is furthest behind. The publisher remains
@@ -87,6 +96,9 @@ interface Gap {
   sources: readonly Source[];
   /** The source that was asked and has not completed its answer, or `NO_PEER`. */
   asked: PeerId;
+  /** The next check of the pending request, and the interval that ends with that check. */
+  checkAt: Instant;
+  checkMs: number;
   /** The time at which the publisher was asked for the messages that it holds, or `NEVER`. */
   heldSince: Instant;
   /**
@@ -200,6 +212,7 @@ export class Grafts {
     for (const source of gap.sources) if (source.head <= head) dropSource(gap, source.peer);
     gap.sourcelessAt = gap.postponedAt = NEVER;
     gap.hasAskedAround = false;
+    restartChecks(gap, now);
     gap.silence.onProgress(transferMs);
     gap.patientUntil = now + gap.silence.limitMs(0);
     this.timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
@@ -289,7 +302,10 @@ export class Grafts {
       const gap = this.gaps.get(id) as Gap;
       if (stream === undefined) this.forget(id);
       else if (postpones(gap, context)) this.timers.set(id, later(context.now, ROUND_TRIP_MS));
-      else if (!this.#askNext(stream, gap, context))
+      else if (awaitsHeld(gap, context)) {
+        this.#awaitAnswer(stream, gap, context);
+        this.#checkWithin(id, ROUND_TRIP_MS, context.now);
+      } else if (!this.#askNext(stream, gap, context))
         lost.push([stream, this.endOf(id, context.now)]);
     }
     return lost;
@@ -334,8 +350,23 @@ export class Grafts {
       if (context.now >= giveUpAt) return false;
       this.timers.set(stream.name.id, giveUpAt);
     }
-    this.#ask(stream, gap, this.#nextSource(stream, gap), context);
+    const next = this.#nextSource(stream, gap);
+    if (next !== NO_PEER) this.#ask(stream, gap, next, context);
+    else if (gap.asked !== NO_PEER) this.#awaitAnswer(stream, gap, context);
     return true;
+  }
+
+  /** Keeps waiting for the source that was asked, and repeats the request at doubling intervals. */
+  #awaitAnswer(stream: TopicStream, gap: Gap, context: PubSubContext): void {
+    const { now, effects } = context;
+    if (now >= gap.checkAt) {
+      // A stalled session may still have the request, and delivers it or reports its own end.
+      const isStalled = now - (effects.silentSince?.(gap.asked) ?? NEVER) >= NEXT_SOURCE_MS;
+      if (!isStalled && gap.checkMs >= REPEAT_MS) request(stream, gap.asked, context);
+      if (!isStalled) gap.checkMs *= 2;
+      gap.checkAt = later(now, gap.checkMs);
+    }
+    this.timers.set(stream.name.id, gap.checkAt);
   }
 
   #publisherOf({ name }: TopicStream, gap: Gap): PeerId | undefined {
@@ -375,18 +406,27 @@ export class Grafts {
   }
 
   #ask(stream: TopicStream, gap: Gap, peer: PeerId, context: PubSubContext): void {
-    if (peer === NO_PEER) return;
-    const { id } = stream.name;
     if (stream.grafted !== peer) this.prune(stream, context);
     if (sourceOf(gap, peer) === undefined) {
       gap.sources = [...gap.sources, { peer, head: gap.head, floor: 0, isLate: false }];
     }
-    gap.asked = stream.grafted = peer;
+    gap.asked = peer;
     gap.heldSince = NEVER;
     gap.isUrgent = false;
-    context.effects.post(peer, { type: "graftStream", id, position: stream.head + 1 });
-    this.timers.set(id, later(context.now, NEXT_SOURCE_MS));
+    request(stream, peer, context);
+    restartChecks(gap, context.now);
+    this.timers.set(stream.name.id, gap.checkAt);
   }
+}
+
+function request(stream: TopicStream, peer: PeerId, { effects }: PubSubContext): void {
+  stream.grafted = peer;
+  effects.post(peer, { type: "graftStream", id: stream.name.id, position: stream.head + 1 });
+}
+
+function restartChecks(gap: Gap, now: Instant): void {
+  gap.checkMs = NEXT_SOURCE_MS;
+  gap.checkAt = later(now, NEXT_SOURCE_MS);
 }
 
 /**
@@ -397,14 +437,17 @@ export class Grafts {
 function postpones(gap: Gap, { now, effects }: PubSubContext): boolean {
   if (gap.isUrgent) return false;
   if (now < gap.patientUntil) return true;
-  if (readsHeld(gap)) {
-    const heardAt = Math.max(gap.heldSince, effects.receivedAt?.(gap.asked) ?? -Infinity);
-    if (now - heardAt < CONVERGENCE_MS) return true;
-  }
   const dueAt = earlier(gap.postponedAt, now);
   const isArriving = (effects.arrivingSince?.(BATCH_MESSAGE.prefix) ?? NEVER) <= dueAt;
   gap.postponedAt = isArriving ? dueAt : NEVER;
   return isArriving;
+}
+
+/** Returns whether the publisher was asked for held messages, and has not been silent since. */
+function awaitsHeld(gap: Gap, { now, effects }: PubSubContext): boolean {
+  if (!readsHeld(gap)) return false;
+  const heardAt = Math.max(gap.heldSince, effects.receivedAt?.(gap.asked) ?? -Infinity);
+  return now - heardAt < CONVERGENCE_MS;
 }
 
 function readsHeld({ asked, heldSince }: Gap): boolean {
@@ -422,6 +465,8 @@ function newGap(waitMs: number): Gap {
     patientUntil: -Infinity,
     sources: [],
     asked: NO_PEER,
+    checkAt: NEVER,
+    checkMs: NEXT_SOURCE_MS,
     heldSince: NEVER,
     prunedAt: -Infinity,
     sourcelessAt: NEVER,

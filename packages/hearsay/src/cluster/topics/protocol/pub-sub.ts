@@ -310,7 +310,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (stream?.name.epoch !== epoch) {
       const id = rng.below(0x100_0000) * 0x100_0000 + rng.below(0x100_0000);
       stream = streams.add({ id, topic, origin: this.#self, epoch }, true);
-      this.eager.reshape(stream, 1);
+      this.eager.reshape(stream, 1, context);
     }
     stream.askAfterMs = command.askAfterMs ?? 0;
     stream.isPaced = command.pace !== "fastest";
@@ -325,7 +325,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       payloads,
       trace,
     };
-    this.eager.refresh(stream);
+    this.eager.refresh(stream, context);
     streams.append(stream, batch);
     this.eager.pump(stream, context);
     this.lazy.note(stream, context);
@@ -436,7 +436,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       const { head, floor, floorAt } = stream;
       const grewAt = head > floor ? batchAt(stream, head).cameAt : floorAt;
       if (context.now - grewAt > CONVERGENCE_MS) continue;
-      const changed = eager.reshape(stream, head + 1);
+      const changed = eager.reshape(stream, head + 1, context);
       for (const { peer } of changed) eager.announce(stream, peer, 0, context);
       if (changed.length > 0) lazy.note(stream, context);
     }
@@ -538,7 +538,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     stream.isPaced = message.isUnpaced !== true;
     const isLate = this.#isLargeAndLate(stream, message, peer, context);
     this.#follow(stream, message, peer, true, context);
-    eager.refresh(stream);
+    eager.refresh(stream, context);
     streams.append(stream, {
       position,
       count,
@@ -657,7 +657,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     } else if (peer === stream.grafted) stream.graftReach = edge.reach;
     if (stream.grafted === NO_PEER) stream.graftReach = 0;
     if (Math.max(stream.treeReach, stream.graftReach) === before) return;
-    const changed = eager.reshape(stream, stream.head + 1);
+    const changed = eager.reshape(stream, stream.head + 1, context);
     if (hasBatch) return;
     for (const feed of changed) eager.announce(stream, feed.peer, 0, context);
     lazy.note(stream, context);
@@ -768,7 +768,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     topic.isFlat = isFlat;
     for (const stream of topic.streams ?? []) {
       const from = stream.isOwn && isSurvey ? 1 : stream.head + 1;
-      const changed = eager.reshape(stream, from, (peer) => subscribers.includes(peer));
+      const changed = eager.reshape(stream, from, context, (peer) => subscribers.includes(peer));
       for (const feed of stream.feeds) {
         if (changed.includes(feed) || newcomers.has(feed.peer))
           eager.announce(stream, feed.peer, 0, context);
@@ -788,12 +788,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     grafts.prune(stream, context);
     grafts.forget(stream.name.id);
     stream.treeReach = stream.graftReach = 0;
-    // Notify the peers that have grafted this node, because they would otherwise keep waiting for
-    // it.
-    for (const { peer, isTree, next } of stream.feeds) {
-      if (!isTree && next <= stream.head) context.effects.post(peer, notKept(stream.name.id));
-    }
-    stream.feeds = [];
+    this.eager.replaceFeeds(stream, [], context);
   }
 }
 

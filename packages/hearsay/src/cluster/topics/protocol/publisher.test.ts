@@ -92,6 +92,19 @@ describe("a graft", () => {
     expect(node.publish().take()).toEqual(["1: batch 8", "6: batch 8 grafted"]);
   });
 
+  test.for<[string, (node: ScriptedPubSub) => ScriptedPubSub]>([
+    ["its subscription ends", (node) => node.change(7, false).run(0)],
+    ["another relay replaces it", (node) => node.change(6.5, true).run(0)],
+  ])("that waits for a full session is refused when %s", ([, end]) => {
+    const node = publisher(MANY).publish().session("sessionFull", 7).graft(7, 1);
+    expect(end(node).take(/gone/)).toEqual(["7: gone 0"]);
+  });
+
+  test("is not refused after it was answered, or after its session has ended", () => {
+    const node = publisher([1, 2]).publish().graft(1, 1).sessionDown(2, "refused").graft(2, 1);
+    expect(node.change(1, false).change(2, false).run(0).take(/gone/)).toEqual([]);
+  });
+
   test("rewinds an edge of the tree, and understates ages by a tenth", () => {
     const node = publisher([1]).publish().run(1000).clear();
     expect(node.graft(1, 0).take()).toEqual(["1: batch 1"]);

@@ -121,6 +121,12 @@ export class TopicSendQueues {
     return false;
   }
 
+  /** Returns whether a stream waits for the queue of a peer whose session has not ended. */
+  isWaiting(peer: PeerId, stream: number): boolean {
+    const queue = this.queues.get(peer);
+    return queue !== undefined && queue.state !== "down" && queue.waiting.has(stream);
+  }
+
   /** Posts a message to a member, even if its queue is full. */
   post(peer: PeerId, message: PubSubMessage, bytes: number, context: PubSubContext): void {
     const { effects } = context;

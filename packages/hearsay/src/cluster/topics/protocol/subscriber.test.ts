@@ -41,10 +41,10 @@ describe("a subscription", () => {
     expect(node.gone(PUBLISHER, 4).take()).toEqual([]);
   });
 
-  test("that ends tells the grafted peers that still wait, and relays no more", () => {
+  test("that ends tells the peers that still wait, and relays no more", () => {
     const node = subscriber([1]).batch(9, 1, { reach: 15 }).graft(5, 1).graft(6, 1);
     node.session("sessionFull", 5).session("sessionFull", 1).batch(9, 2, { reach: 15 }).clear();
-    expect(node.subscribe(false).take(/:/)).toEqual(["5: gone 0"]);
+    expect(node.subscribe(false).take(/:/)).toEqual(["1: gone 0", "5: gone 0"]);
     expect(
       node
         .session("sessionFree", 1)
@@ -187,12 +187,25 @@ describe("a gap", () => {
   });
 
   test("asks each silent source for a second, and the publisher last", () => {
-    expect(asking().have(6, 3).timeline(60_000)).toEqual([
+    expect(asking().have(6, 3).timeline(8999)).toEqual([
       "@1000 5: prune",
       "@1000 6: graft 1",
       "@2000 6: prune",
       "@2000 20: graft 1",
     ]);
+  });
+
+  test("repeats an unanswered request at doubling intervals, which progress resets", () => {
+    const node = subscriber().have(PUBLISHER, 3).run(0);
+    expect(node.timeline(40_000)).toEqual([7, 15, 31].map((s) => `@${s}000 20: graft 1`));
+    expect(node.batch(PUBLISHER, 1).timeline(9000)).toEqual(["@7000 20: graft 2"]);
+  });
+
+  test("repeats no request that a stalled session may still deliver", () => {
+    const node = subscriber().have(PUBLISHER, 3).run(0).silence(PUBLISHER);
+    expect(node.timeline(60_000)).toEqual([]);
+    node.unacknowledged.clear();
+    expect(node.timeline(9000)).toEqual(["@7000 20: graft 1"]);
   });
 
   test("stays with a source that makes progress", () => {
@@ -437,6 +450,11 @@ describe("a subscriber that is a whole log behind its parent", () => {
   test("stops the parent's batches, and keeps the graft", () => {
     const node = behind().clear().batch(5, 5).have(5, 9, { isTree: true });
     expect(node.take(/prune|graft/)).toEqual(["5: prune"]);
+  });
+
+  test("repeats the request to a publisher that sends only other data", () => {
+    const node = Object.assign(behind(), { isBusy: true });
+    expect(node.timeline(9000, /graft/)).toEqual([`@7000 ${PUBLISHER}: graft 2`]);
   });
 
   test("asks another source when the publisher has been silent for 5 s", () => {

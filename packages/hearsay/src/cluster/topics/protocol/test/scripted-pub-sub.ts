@@ -42,6 +42,8 @@ export class ScriptedPubSub {
   readonly directory;
   subscribers: number[];
   transferMs = 0;
+  /** Whether bytes keep arriving on every link. */
+  isBusy = false;
   now = 100_000 as Instant;
   #lines: string[] = [];
   #number = 101;
@@ -61,6 +63,7 @@ export class ScriptedPubSub {
     signalDirectory: (input: object) => this.#lines.push(Object.values(input).join(" ")),
     silentSince: (peer: number) => this.unacknowledged.get(peer) ?? NEVER,
     transferMs: () => this.transferMs,
+    receivedAt: () => (this.isBusy ? this.now : -Infinity),
   } as never;
 
   constructor(subscribers: number[], config: Partial<PubSubConfig> = {}) {
