@@ -165,7 +165,8 @@ export class Cluster {
   /** Publishes a greeting from this node to all nodes. */
   greet(node: DemoNode): boolean {
     if (node.process !== "running" || node.http === undefined) return false;
-    const { text } = this.greetings.begin(node.name);
+    const listeners = this.#options.model.running.map(({ name }) => name);
+    const { text } = this.greetings.begin(node.name, listeners);
     const client = new AgentClient(node.http);
     // If the publish fails, the node is shown as gone, and its message counts as not received.
     client.publish(DEMO_TOPIC, Buffer.from(text)).catch(() => {});

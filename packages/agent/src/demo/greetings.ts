@@ -10,6 +10,8 @@ export interface Greeting {
   readonly text: string;
   /** The time of publication, in ms on the monotonic clock. */
   readonly at: number;
+  /** The nodes that were running at the time of publication. */
+  readonly listeners: readonly string[];
   /** The nodes that have received the greeting, each with its latency in ms. */
   readonly received: Map<string, number>;
 }
@@ -23,9 +25,9 @@ export class Greetings {
   }
 
   /** Creates a new greeting for `origin` to publish. */
-  begin(origin: string): Greeting {
+  begin(origin: string, listeners: readonly string[]): Greeting {
     const text = `hello ${++this.#count} from ${origin}`;
-    this.#latest = { origin, text, at: performance.now(), received: new Map() };
+    this.#latest = { origin, text, at: performance.now(), listeners, received: new Map() };
     return this.#latest;
   }
 
@@ -40,8 +42,10 @@ export class Greetings {
 /**
  * Formats a line such as `n2 says hello on the topic demo: 5 of 5 heard it, the last after 14 ms.`
  */
-export function greetingText({ origin, received }: Greeting, listeners: number): string {
+export function greetingText({ origin, listeners, received }: Greeting): string {
+  // A node that was paused or starting at the time of publication can receive the greeting later.
+  const all = new Set([...listeners, ...received.keys()]).size;
   const last = Math.max(0, ...received.values());
   const after = received.size === 0 ? "" : `, the last after ${last} ms`;
-  return `${origin} says hello on the topic ${DEMO_TOPIC}: ${received.size} of ${listeners} heard it${after}.`;
+  return `${origin} says hello on the topic ${DEMO_TOPIC}: ${received.size} of ${all} heard it${after}.`;
 }

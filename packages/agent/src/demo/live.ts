@@ -185,7 +185,7 @@ class LiveDemo {
     if (!this.#cluster.greet(node)) return this.#say(`${node.name} is ${node.process}.`);
     this.#say(() => {
       const { latest } = this.#cluster.greetings;
-      return latest === undefined ? "" : greetingText(latest, this.#model.running.length);
+      return latest === undefined ? "" : greetingText(latest);
     });
   }
 

@@ -126,14 +126,12 @@ class Transcript {
       `\n${node.name} publishes on the topic ${DEMO_TOPIC}, to which all agents subscribe.`,
     );
     if (!this.#cluster.greet(node)) throw new CommandError(`${node.name} had already exited`);
-    const { running } = this.#model;
-    const { received, text } = this.#cluster.greetings.latest as Greeting;
-    const missing = (): string[] => {
-      return running.map(({ name }) => name).filter((name) => !received.has(name));
-    };
+    const greeting = this.#cluster.greetings.latest as Greeting;
+    const { listeners, received, text } = greeting;
+    const missing = (): string[] => listeners.filter((name) => !received.has(name));
     const what = (): string => `${missing().join(", ")} did not hear "${text}"`;
     await this.#until(() => missing().length === 0, STEP_TIMEOUT_MS, what);
-    this.#line(greetingText(this.#cluster.greetings.latest as Greeting, running.length));
+    this.#line(greetingText(greeting));
   }
 
   async #share(node: DemoNode): Promise<void> {
