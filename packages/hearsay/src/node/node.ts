@@ -55,6 +55,7 @@ import { SeedPorts } from "./running/seed-ports.ts";
 import { describeFailure, resolveAll } from "../gossip/bootstrap/api/seeds.ts";
 import type { JoinResult } from "../gossip/bootstrap/api/seeds.ts";
 import type { MapOptions } from "../gossip/maps/api/open-options.ts";
+import type { SpareReplicas } from "../cluster/maps/api/spare-maps.ts";
 import type { MapView } from "../gossip/maps/api/shared-value.ts";
 import type { ReplicatedCounter } from "../gossip/maps/api/counter.ts";
 import type { ReplicatedMap } from "../gossip/maps/api/map.ts";
@@ -1151,6 +1152,11 @@ export class HearsayNode<Metadata = unknown> {
    */
   heldMaps(): { readonly name: string; readonly isDestroyed: boolean; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];
+  }
+
+  /** @internal For the dashboard, because `maps` hides spares from the program. */
+  spareReplicas(): SpareReplicas | undefined {
+    return this.#life.subsystems.maps?.spares;
   }
 
   /**

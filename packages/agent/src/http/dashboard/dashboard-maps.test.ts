@@ -1,7 +1,7 @@
 /** The routes behind the dashboard's browser for maps, in a program's handler. */
 import { createNode } from "hearsay";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { LOOPBACK } from "../../../../../scripts/gate.mjs";
+import { LOOPBACK, PATIENCE_MS } from "../../../../../scripts/gate.mjs";
 import { createHandler } from "../../handler/handler.ts";
 
 const node = createNode({ ...LOOPBACK, name: "a" });
@@ -38,13 +38,23 @@ it("gives a page at a time, by prefix, with the beginning of long values", async
 it("does not open a map that only another member holds", async () => {
   await expect.poll(() => node.hasMap("theirs")).toBe(true);
   expect(await ask("maps/theirs")).toMatchObject({ error: { code: "ERR_NOT_FOUND" } });
-  expect(await ask("maps")).toMatchObject({
-    maps: [
-      { name: "flags", kind: "map", keys: 31, copies: 1 },
-      { name: "online", kind: "set" },
-      { name: "visits", kind: "counter" },
-    ],
-  });
+  expect(node.maps().map(({ name }) => name)).toEqual(["flags", "online", "visits"]);
+});
+
+it("lists the spares that other members keep, and those that this node keeps", async () => {
+  const spared = { copies: 2, spares: 1, isSpare: false, others: [{ name: "b", isSpare: true }] };
+  const kept = { copies: 2, spares: 1, isSpare: true, others: [{ name: "b", isSpare: false }] };
+  await expect
+    .poll(() => ask("maps"), { timeout: PATIENCE_MS })
+    .toMatchObject({
+      maps: [
+        { name: "flags", kind: "map", keys: 31, ...spared },
+        { name: "online", kind: "set", ...spared },
+        { name: "visits", kind: "counter", ...spared },
+        { name: "theirs", kind: "map", keys: 1, ...kept },
+      ],
+    });
+  expect(await ask("maps/theirs")).toMatchObject({ error: { code: "ERR_NOT_FOUND" } });
 });
 
 it("shows no key without showValues", async () => {

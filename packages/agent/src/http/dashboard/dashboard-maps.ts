@@ -23,6 +23,9 @@ const MAX_BROWSED_KEYS = 12;
 /** The maximum number of characters of a value that the dashboard shows. */
 const MAX_BROWSED_VALUE = 4000;
 
+/** The maximum number of other replicas of a map that the dashboard names. */
+const MAX_NAMED_REPLICAS = 3;
+
 const heldSchema = z.object({
   name: z.string(),
   kind: z.enum(["map", "set", "counter"]),
@@ -30,6 +33,12 @@ const heldSchema = z.object({
   bytes: z.number(),
   /** The number of replicas, including this node's replica. */
   copies: z.number(),
+  /** Some of the other replicas, the spares first. */
+  others: z.array(z.object({ name: z.string(), isSpare: z.boolean() })),
+  /** The number of replicas that no program uses, including this node's replica. */
+  spares: z.number(),
+  /** Whether this node's replica is a spare, whose contents cannot be browsed. */
+  isSpare: z.boolean(),
   isDurable: z.boolean().optional(),
 });
 
@@ -46,7 +55,10 @@ const browsedSchema = z.object({
 
 export type BrowsedJson = z.output<typeof browsedSchema>;
 
-export type BrowsedNode = Pick<HearsayNode, "counter" | "heldMaps" | "local" | "map" | "set">;
+export type BrowsedNode = Pick<
+  HearsayNode,
+  "counter" | "heldMaps" | "local" | "map" | "set" | "spareReplicas"
+>;
 
 export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
   return [
@@ -55,7 +67,7 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
       path: "/v1/dashboard/maps",
       operation: "listHeldMaps",
       role: "read",
-      summary: "the sizes of the open maps",
+      summary: "the sizes of the open maps and of the spare replicas",
       answer: z.object({ maps: z.array(heldSchema) }),
       handle: () => ({ maps: new Listing(sizesOf(node)) }),
     }),
@@ -107,13 +119,37 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
 function* sizesOf(node: BrowsedNode): Generator<HeldMapJson | undefined> {
   for (const held of node.heldMaps()) {
     if (held.isDestroyed) continue;
-    const { name, kind, keys, bytes, holders, isDurable }: MapView = held.view();
-    const shown = kind === "set" || kind === "counter" ? kind : "map";
-    yield { name, kind: shown, keys, bytes, copies: holders.length + 1, isDurable };
+    yield heldJson(node, held.view(), false);
     // Computing a view costs much more than its short JSON suggests, so the listing may yield to
     // the event loop after each map.
     yield undefined;
   }
+  for (const view of node.spareReplicas()?.views() ?? []) {
+    yield heldJson(node, view, true);
+    yield undefined;
+  }
+}
+
+function heldJson(
+  node: BrowsedNode,
+  view: Pick<MapView, "name" | "kind" | "keys" | "bytes" | "holders" | "isDurable">,
+  isSpare: boolean,
+): HeldMapJson {
+  const { name, kind, keys, bytes, holders, isDurable } = view;
+  const keepers = new Set(isDurable === true ? [] : node.spareReplicas()?.keepersOf(view));
+  const spares = holders.filter((holder) => keepers.has(holder));
+  const others = [...new Set([...spares, ...holders])].slice(0, MAX_NAMED_REPLICAS);
+  return {
+    name,
+    kind: kind === "set" || kind === "counter" ? kind : "map",
+    keys,
+    bytes,
+    copies: holders.length + 1,
+    others: others.map((other) => ({ name: other, isSpare: keepers.has(other) })),
+    spares: spares.length + Number(isSpare),
+    isSpare,
+    isDurable,
+  };
 }
 
 function shortJson(value: unknown): string {
