@@ -4,96 +4,31 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
-import { createRequire } from "node:module";
-import { readFileSync } from "node:fs";
 import { createHandler } from "@hearsay/agent/handler";
-import { Command, until } from "@hearsay/terminal/test/processes";
+import { until } from "@hearsay/terminal/test/processes";
 import { createNode } from "hearsay";
 import { postgres } from "hearsay/postgres";
-import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { LOOPBACK, promptly } from "../scripts/gate.mjs";
-import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
+import { lacksChromium } from "./test/chromium.ts";
+import {
+  agents,
+  open,
+  page,
+  says,
+  seriousFindings,
+  start,
+  stateOf,
+  usePage,
+} from "./test/dashboard-page.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { SmallAgent, zonedMembers } from "./test/small-agent.ts";
 import type { SmallMember } from "./test/small-agent.ts";
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const MARKUP = `<img src=x onerror="document.title='owned'">`;
 
-interface Agent {
-  readonly name: string;
-  readonly address: string;
-  readonly http: string;
-  readonly command: Command;
-}
-
 describe.skipIf(lacksChromium)("the dashboard", () => {
-  const agents: Agent[] = [];
-  let browser: Browser;
-  let page: Page;
-
-  beforeAll(async () => {
-    browser = await openChromium();
-    // One for all tests: each new page costs a process.
-    page = await openPage(browser);
-  });
-
-  afterAll(() => browser.close());
-
-  afterEach(async () => {
-    await page.goto("about:blank");
-    for (const { command } of agents) command.child.kill("SIGKILL");
-    await Promise.all(agents.splice(0).map(({ command }) => command.ended));
-  });
-
-  async function start(name: string, ...more: string[]): Promise<Agent> {
-    const join = agents.slice(0, 1).flatMap(({ address }) => ["--join", address]);
-    const own = ["--name", name, "--bind", "127.0.0.1:0", "--ready-json"];
-    const at = more.includes("--http") ? [] : ["--http", "127.0.0.1:0"];
-    const command = new Command(["agent", ...own, ...at, ...join, ...more]);
-    await command.shows(/\n/);
-    const { address, http } = JSON.parse(command.stdout) as Agent;
-    const agent = { name, address, http, command };
-    agents.push(agent);
-    return agent;
-  }
-
-  async function open(url: string, width = 1280): Promise<void> {
-    await page.setViewportSize({ width, height: 800 });
-    await page.goto(url);
-  }
-
-  const heading = (): Promise<string> =>
-    page
-      .locator("h1, .detail")
-      .allInnerTexts()
-      .then((lines) => lines.join("\n"));
-
-  const says = (pattern: RegExp, boundMs?: number): Promise<void> =>
-    until(async () => expect(await heading()).toMatch(pattern), boundMs);
-
-  async function stateOf(agent: Agent, name: string): Promise<string> {
-    const response = await fetch(`http://${agent.http}/v1/members/${encodeURIComponent(name)}`);
-    return ((await response.json()) as { state: string }).state;
-  }
-
-  async function seriousFindings(): Promise<string[]> {
-    await page.evaluate(AXE);
-    return page.evaluate(async () => {
-      const { axe } = globalThis as unknown as {
-        axe: {
-          run(): Promise<{
-            violations: { id: string; impact: string; nodes: { html: string }[] }[];
-          }>;
-        };
-      };
-      const { violations } = await axe.run();
-      return violations
-        .filter(({ impact }) => impact === "serious" || impact === "critical")
-        .map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
-    });
-  }
+  usePage();
 
   it("shows that a member is degraded, and why", async () => {
     const a = await start("a", "--degradation", "false");
@@ -179,12 +114,20 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     const token = "a-token-of-the-test";
     const a = await start("a", "--http-token", token);
     await open(`http://${a.http}/`);
-    await page.getByLabel("Token").fill("another-token-of-the-test");
-    await page.getByRole("button", { name: "Open" }).click();
-    await page.getByText("rejected this token").waitFor();
-    await page.getByLabel("Token").fill(token);
-    await page.getByRole("button", { name: "Open" }).click();
+    const enter = async (text: string): Promise<void> => {
+      await page.locator("#token:focus").waitFor();
+      await page.keyboard.insertText(text);
+      await page.keyboard.press("Enter");
+    };
+    for (const wrong of ["another-token-of-the-test", `“${token}”`, "x".repeat(20_000)]) {
+      await page.reload();
+      await enter(wrong);
+      await page.getByText(wrong.length < 100 ? "rejected this token" : "not be checked").waitFor();
+    }
+    // The wrong token is selected, so the next one replaces it.
+    await enter(token);
     await says(/^This is the only member/);
+    await page.locator("h1:focus").waitFor();
     await page.reload();
     await says(/^This is the only member/);
     expect(page.url()).toBe(`http://${a.http}/`);
@@ -280,7 +223,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
         const same = serf ? "2 others see the same." : "sees the same.";
         if (await page.getByText(same).isVisible()) return;
         await page.getByRole("button", { name: /^Compare/ }).click();
-        await page.getByRole("button", { name: /^Compare/ }).waitFor();
+        await page.locator("section[aria-busy=false]", { hasText: "What others see" }).waitFor();
         expect(await page.locator("aside").innerText()).toContain(same);
       });
       const own = await (await fetch(`http://${a.http}/v1/members/a/explain`)).json();

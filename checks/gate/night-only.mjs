@@ -9,6 +9,8 @@ const WITH_TOOLS = [
   "chat-on-kubernetes",
   "chat-with-dns",
   "dashboard",
+  "dashboard-keyboard",
+  "dashboard-versus-commands",
   "demo-page",
   "deploy-pm2",
   "deploy-processes",

@@ -68,6 +68,11 @@ export class SmallAgent {
     this.answers = {
       "/v1/self": members[0],
       "/v1/members": { members },
+      "/v1/dashboard/status": {
+        name: given[0]?.name,
+        counts: { alive: this.#alive.length, dead: died },
+      },
+      "/v1/dashboard/halts": { halts: [] },
       "/v1/history": { since: start, changes, events },
       "/v1/examination": {
         ...report,

@@ -16,6 +16,7 @@ import { defineAggregates } from "./aggregates.ts";
 import { watchGossipSeeds } from "./gossip-seeds.ts";
 import { createApi } from "../http/api.ts";
 import { mapBrowserRoutes } from "../http/dashboard/dashboard-maps.ts";
+import { statusRoutes } from "../http/dashboard/dashboard-status.ts";
 import { serfActivityRoute } from "../http/dashboard/dashboard-serf.ts";
 import type { Access } from "../http/server/guard.ts";
 import type { HttpServer } from "../http/server/server.ts";
@@ -190,6 +191,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     whyNotReady: seeksCluster ? readinessOf(node) : undefined,
     routes: [
       ...pageRoutes(),
+      ...statusRoutes(node),
       ...mapBrowserRoutes(node),
       serfActivityRoute(hasSerf ? node.serf : undefined, secrets.redactRuns(eventHandlers)),
     ],

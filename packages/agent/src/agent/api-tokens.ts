@@ -5,7 +5,8 @@
 import { UsageError } from "@hearsay/terminal";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { TOKENS } from "../http/server/roles.ts";
-import { bearerOf, readOwnToken } from "../secrets/token.ts";
+import { bearerOf } from "../secrets/bearer.ts";
+import { readOwnToken } from "../secrets/token.ts";
 
 export interface ApiTokens {
   /** The admin token, or else the key of Serf's RPC. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
-import { bearerOf } from "../secrets/token.ts";
+import { bearerOf } from "../secrets/bearer.ts";
 import { API_ADDRESS } from "./api-rules.ts";
 import { formatHostPort } from "./host-port.ts";
 import { parseOptions } from "./option-sources.ts";

@@ -2,7 +2,7 @@
  * The web page of the demo cluster: the agents' dashboard, with buttons that inject faults.
  *
  *     browser ── /, /page/… ──▶ the dashboard's files
- *             ── /v1/… ───────▶ the first running agent, or NAME in /as/NAME/v1/…
+ *             ── /v1/… ───────▶ one running agent, or NAME in /as/NAME/v1/…
  *             ── /demo/… ─────▶ kill, pause, resume, leave, start, cut, heal
  *
  * The page stays available when any agent exits. It serves only browsers on this machine and, like
@@ -50,6 +50,7 @@ export class DemoPage {
   readonly #serve: (request: ApiRequest) => Promise<Answer> | Answer;
   #server: HttpServer | undefined;
   #watchers = 0;
+  #usualObserver: DemoNode | undefined;
   /** Called when the last browser has disconnected from the event stream. */
   onUnwatched: () => void = () => {};
 
@@ -132,11 +133,15 @@ export class DemoPage {
     }
   }
 
-  /** Returns the agent with this name or, without a name, the first running agent. */
+  /**
+   * Returns the agent with this name. Without a name, it returns the same agent for as long as that
+   * agent runs, so that a page does not mix the events of one agent with the answers of another.
+   */
   #observer(name?: string): DemoNode | undefined {
     const { nodes, running } = this.#needs.model;
     if (name !== undefined) return nodes.find((node) => node.name === decodeURIComponent(name));
-    return running.find((node) => node.process === "running");
+    if (this.#usualObserver?.process !== "running") this.#usualObserver = running[0];
+    return this.#usualObserver;
   }
 
   #state(): DemoJson {

@@ -8,6 +8,7 @@ import * as z from "zod";
 import { createApi, dispatcherOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
 import { mapBrowserRoutes } from "../http/dashboard/dashboard-maps.ts";
+import { statusRoutes } from "../http/dashboard/dashboard-status.ts";
 import { ApiError, errorAnswer } from "../http/server/errors.ts";
 import { jsonAnswer } from "../http/server/exchange.ts";
 import type { Answer, ApiRequest } from "../http/server/exchange.ts";
@@ -24,7 +25,7 @@ import { pageRoutes } from "../page/page-routes.ts";
  * reads.
  */
 const READING =
-  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|work|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
+  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|dashboard\/(?:maps|status|halts)|topics|jobs|rings|work|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
 /**
  * Replaces the message of a validation error, because schemas quote the values that they reject.
  */
@@ -41,6 +42,7 @@ export function readOnlyApi(
     whyNotReady: readinessOf(node),
     routes: [
       ...pageRoutes(showValues ? "program" : "program-without-values"),
+      ...statusRoutes(node),
       ...mapBrowserRoutes(node),
     ],
   });

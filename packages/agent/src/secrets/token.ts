@@ -5,6 +5,7 @@
 import { parsePasted } from "../files/pasted-text.ts";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
+import { bearerOf } from "./bearer.ts";
 
 /** The description of a valid token. Error messages show this description, and never the token. */
 export const TOKEN_RULE = "16 to 256 printable ASCII characters, without spaces";
@@ -22,16 +23,6 @@ export interface TokenSource {
 
 export function isToken(text: string): boolean {
   return /^[\x21-\x7E]{16,256}$/u.test(text);
-}
-
-/**
- * Converts a Serf RPC key to a bearer token. The key may be any string, but an HTTP header allows
- * only visible ASCII, so all other bytes are percent-encoded as in a URL.
- */
-export function bearerOf(key: string): string {
-  return key.replaceAll(/[^\x21-\x7E]+/gu, (others) => {
-    return Buffer.from(others).toString("hex").toUpperCase().replaceAll(/../gu, "%$&");
-  });
 }
 
 /**

@@ -6,8 +6,11 @@
  * The token never appears in a URL.
  * @module
  */
+import { bearerOf } from "../../../agent/src/secrets/bearer.ts";
 
 const TOKEN = "hearsay-token";
+/** The commands have the same timeout. */
+const TIMEOUT_MS = 15_000;
 
 /** The agent refused a request because its token is missing or wrong. */
 export class TokenNeeded extends Error {
@@ -22,7 +25,13 @@ export function askAgent(name: string): void {
   agentPath = `as/${encodeURIComponent(name)}/`;
 }
 
-export function keepToken(token: string): void {
+/**
+ * Keeps a token if the server accepts it. A token that fails in any way is not kept, because the
+ * page could then not return to the form.
+ * @throws TokenNeeded, or an Error with the reason
+ */
+export async function signIn(token: string): Promise<void> {
+  await askJson("v1/self", { token });
   sessionStorage.setItem(TOKEN, token);
 }
 
@@ -30,19 +39,41 @@ export function hasToken(): boolean {
   return sessionStorage.getItem(TOKEN) !== null;
 }
 
+export interface Asking {
+  readonly method?: string;
+  readonly signal?: AbortSignal;
+  /** @default the token that the page keeps */
+  readonly token?: string;
+}
+
 /** @throws TokenNeeded, or an Error with the server's message */
-export async function ask(path: string, init: RequestInit = {}): Promise<Response> {
-  const token = sessionStorage.getItem(TOKEN);
-  const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+export async function ask(path: string, asking: Asking = {}): Promise<Response> {
+  const { token = sessionStorage.getItem(TOKEN), ...init } = asking;
+  const headers = token === null ? {} : { authorization: `Bearer ${bearerOf(token)}` };
   const at = path.startsWith("v1/") ? agentPath + path : path;
-  const response = await fetch(at, { ...init, headers, cache: "no-store" });
+  const response = await fetch(at, { ...init, headers, cache: "no-store" }).catch((cause) => {
+    throw new Error("the connection failed", { cause });
+  });
   if (response.status === 401) throw new TokenNeeded("the server requires a token");
   if (response.ok) return response;
   throw new Error(await complaint(response));
 }
 
-export async function askJson<T>(path: string, init?: RequestInit): Promise<T> {
-  return (await (await ask(path, init)).json()) as T;
+/**
+ * Every request has a timeout, because the page would otherwise show old data as current.
+ * @throws TokenNeeded, or an Error with the reason
+ */
+export async function askJson<T>(
+  path: string,
+  { timeoutMs = TIMEOUT_MS, ...asking }: Asking & { readonly timeoutMs?: number | undefined } = {},
+): Promise<T> {
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const signal = asking.signal ? AbortSignal.any([asking.signal, timeout]) : timeout;
+  try {
+    return (await (await ask(path, { ...asking, signal })).json()) as T;
+  } catch (cause) {
+    throw timeout.aborted ? new Error(`no answer within ${timeoutMs / 1000} s`, { cause }) : cause;
+  }
 }
 
 async function complaint(response: Response): Promise<string> {

@@ -6,6 +6,7 @@
 import type { EventJson } from "../../../agent/src/answers/events.ts";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { HistoryJson } from "../../../agent/src/http/dashboard/history-routes.ts";
+import type { StatusJson } from "../../../agent/src/http/dashboard/dashboard-status.ts";
 import { isShown } from "./event-entry.ts";
 
 /**
@@ -36,7 +37,12 @@ export class Cluster {
   #skewMs = 0;
 
   get now(): number {
-    return Date.now() + this.#skewMs;
+    return this.agentTime(Date.now());
+  }
+
+  /** Converts a time on the browser's clock to the agent's clock. */
+  agentTime(at: number): number {
+    return at + this.#skewMs;
   }
 
   take(event: EventJson): void {
@@ -52,6 +58,8 @@ export class Cluster {
     }
     if ("member" in event) this.#change(event);
     if (!isShown(event)) return;
+    // A list can overtake the event of a leave, which has then been added already.
+    if (event.type === "leave" && this.latest.some((one) => isLeaveOf(one, event.member))) return;
     this.hasAllEvents &&= this.latest.length < LATEST;
     this.latest = [event, ...this.latest.slice(0, LATEST - 1)];
   }
@@ -65,6 +73,18 @@ export class Cluster {
     const changed = [...this.members.values()].filter((one) => before.get(one.name) !== one);
     this.members.clear();
     for (const member of [...members, ...changed]) this.members.set(member.name, member);
+    this.#addSilentLeaves();
+  }
+
+  /**
+   * Whether the agent has as many members in each state as the page. The list can change without an
+   * event, because the agent reports no events for a member that has been gone for a while.
+   */
+  hasCounts(counts: StatusJson["counts"]): boolean {
+    const own = Object.groupBy(this.members.values(), ({ state }) => state);
+    return Object.entries(counts).every(([state, count]) => {
+      return (own[state as MemberJson["state"]]?.length ?? 0) === count;
+    });
   }
 
   takeHistory(history: HistoryJson): void {
@@ -76,12 +96,38 @@ export class Cluster {
     const until = known[0]?.at ?? history.since;
     this.latest = [...this.latest.filter(({ at }) => at > until), ...known];
     this.hasAllEvents = history.events.length < AGENTS_EVENTS;
+    this.#addSilentLeaves();
+  }
+
+  /** Adds an event for each member that was removed long after its death, without an event. */
+  #addSilentLeaves(): void {
+    if (this.#hasGap) return;
+    const newest = new Map<string, EventJson>();
+    for (const event of this.latest.toReversed()) {
+      if (event.type === "fail" || event.type === "leave") newest.set(event.member.name, event);
+    }
+    const knownFrom = this.latest.at(-1)?.at ?? "";
+    const leaves = [...this.members.values()]
+      .filter(({ state, name }) => state === "left" && newest.get(name)?.type !== "leave")
+      // The events of older leaves may only have been dropped from the list.
+      .filter(({ since }) => since > knownFrom)
+      .map((member): EventJson => {
+        return { type: "leave", at: member.since, member, reason: member.reason };
+      });
+    if (leaves.length === 0) return;
+    const all = [...leaves, ...this.latest].toSorted((a, b) => Date.parse(b.at) - Date.parse(a.at));
+    this.hasAllEvents &&= all.length <= LATEST;
+    this.latest = all.slice(0, LATEST);
   }
 
   #change({ type, member }: MemberEvent): void {
     // A conflict is about the address of a member, not about its state.
     if (type !== "conflict") this.members.set(member.name, member);
   }
+}
+
+function isLeaveOf(event: EventJson, { name, since }: MemberJson): boolean {
+  return event.type === "leave" && event.member.name === name && event.member.since === since;
 }
 
 function isGone({ state }: MemberJson): boolean {

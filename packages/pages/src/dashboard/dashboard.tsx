@@ -21,7 +21,7 @@ import { headline } from "./headline.ts";
 import { JobsAndRings } from "./jobs-and-rings.tsx";
 import { LiveCluster } from "./live-cluster.ts";
 import { MembersPart } from "./members-part.tsx";
-import { PartLinks, usePagePart } from "./navigation.tsx";
+import { PartLinks, usePlace } from "./navigation.tsx";
 import { membersIn, useOtherView } from "./other-view.ts";
 import type { OtherView } from "./other-view.ts";
 import { SerfActivity } from "./serf-activity.tsx";
@@ -31,17 +31,25 @@ import { Traffic } from "./traffic.tsx";
 import { useAnswer } from "./use-answer.ts";
 import { useExamination } from "./use-examination.ts";
 
+const NO_ANSWER: ClusterSentence = {
+  tone: "suspect",
+  main: "The node is not responding",
+  detail: "",
+};
+
 export function Dashboard() {
-  const { cluster, feed, state, observer, seenAt } = useCluster();
-  const [other, showView] = useOtherView();
+  const { cluster, feed, state, failure, observer, seenAt } = useCluster();
+  const [viewed, showView] = useState<string>();
+  const other = useOtherView(viewed, cluster);
   const demo = useDemo();
-  const part = usePagePart();
-  const { now } = cluster;
+  const { part, open } = usePlace();
   const members = [...cluster.members.values()];
   const isLive = state === "live";
+  const now = isLive ? cluster.now : seenAt;
+  const source = isLive ? observer : undefined;
   // Poll the stats, because no event reports that a member is degraded or that the agent's own
   // database is failing.
-  const stats = useAnswer<HearsayStats>(observer === undefined ? undefined : "v1/stats").value;
+  const stats = useAnswer<HearsayStats>(source && "v1/stats", { source, isForTitle: true }).value;
   const { degraded = [], isDatabaseFailing = false } = stats ?? {};
   const trouble = members
     .filter((member) => member.state === "suspect" || member.state === "dead")
@@ -49,33 +57,34 @@ export function Dashboard() {
     .concat(degraded.map(({ name }) => `${name} degraded`))
     .sort()
     .join("\n");
-  const examination = useExamination(
-    isLive ? observer : undefined,
-    isDatabaseFailing ? `database\n${trouble}` : trouble,
-  );
-  const sentence = headline(
+  const examination = useExamination(source, cluster, now, part === "traffic");
+  const own = headline(
     clusterSentence(
       members.map((member) => ({ ...member, since: Date.parse(member.since) })),
       now,
     ),
     [
       ...(isDatabaseFailing ? [{ code: "database-failing" as const }] : []),
-      ...(examination.result?.findings ?? []),
+      ...examination.findings,
     ],
   );
-  const title = titleOf(state, sentence, observer);
+  const seen = other?.alive && membersIn(other.alive, members);
+  const isOtherStale = seen !== undefined && other?.failure !== undefined;
+  let sentence = own;
+  if (!isLive) sentence = NO_ANSWER;
+  else if (other && seen) sentence = isOtherStale ? staleView(other, now) : viewSentence(seen);
+  const { tone, main, detail } = sentence;
+  const title = titleOf(state, sentence, isLive && seen ? viewed : observer);
   useLayoutEffect(() => {
     document.title = isolated(title);
   }, [title]);
   if (state === "locked") return <TokenForm onToken={() => feed.open()} />;
-  if (observer === undefined) return <Waiting state={state} />;
-  const seen = other?.alive && membersIn(other.alive, members);
-  const { tone, main, detail } = seen === undefined ? sentence : viewSentence(seen);
+  if (observer === undefined) return <Waiting state={state} failure={failure} />;
   return (
     <main class={isLive ? "" : "is-stale"}>
       <header>
-        <h1 class={isLive ? tone : "suspect"}>{isLive ? main : "The node is not responding"}</h1>
-        {isLive && detail !== "" && (
+        <h1 class={tone}>{main}</h1>
+        {detail !== "" && (
           <p class="detail">
             <Unbroken text={detail} />
           </p>
@@ -87,8 +96,9 @@ export function Dashboard() {
         <p class={`feed ${state}`} hidden={other !== undefined && isLive}>
           {isLive
             ? `Live, as seen by ${observer}`
-            : `Retrying for ${duration(now - seenAt)}. Below is what ${observer} saw at ${clockTime(seenAt, now)}.`}
+            : `Retrying for ${duration(cluster.now - seenAt)}. Below is what ${observer} saw at ${clockTime(seenAt, cluster.now)}.`}
         </p>
+        {!isLive && failure !== undefined && <p>Last error: {failure}.</p>}
         {demo && (
           <DemoBar
             demo={demo}
@@ -102,20 +112,37 @@ export function Dashboard() {
         <PartLinks shown={part} />
       </header>
       <MembersPart
-        {...{ cluster, observer, seen, demo, degraded, trouble, examination }}
+        {...{
+          cluster,
+          observer,
+          now,
+          isLive,
+          seen,
+          isOtherStale,
+          demo,
+          degraded,
+          trouble,
+          examination,
+        }}
+        open={part === "members" ? open : undefined}
         isHidden={part !== "members"}
         onView={showView}
       />
       {part !== "members" && (
         <div key={observer} class="pane">
-          {part === "jobs" && <JobsAndRings />}
-          {part === "data" && <SharedData />}
+          {part === "jobs" && <JobsAndRings members={members.length} />}
+          {part === "data" && <SharedData open={open} />}
           {part === "traffic" && <Traffic />}
           {part === "serf" && <SerfActivity now={now} />}
         </div>
       )}
     </main>
   );
+}
+
+function staleView({ name, seenAt }: OtherView, now: number): ClusterSentence {
+  const detail = `Below is what ${name} saw at ${clockTime(seenAt, now)}, ${duration(now - seenAt)} ago.`;
+  return { tone: "suspect", main: "This view is stale", detail };
 }
 
 interface ViewLineProps {
@@ -138,12 +165,13 @@ function ViewLine({ view: { name, alive, seenAt, failure }, observer, onBack }: 
   );
 }
 
-function Waiting({ state }: { state: FeedState }) {
+function Waiting({ state, failure }: { state: FeedState; failure: string | undefined }) {
   return (
     <main>
       <header>
-        <h1>{state === "stale" ? "The node is not responding" : "Connecting to the node …"}</h1>
+        <h1>{state === "stale" ? NO_ANSWER.main : "Connecting to the node …"}</h1>
         {state === "stale" && <p class="feed stale">Retrying …</p>}
+        {failure !== undefined && <p>Last error: {failure}.</p>}
       </header>
     </main>
   );

@@ -42,7 +42,10 @@ export interface DemoBarProps {
 }
 
 export function DemoBar({ demo: { state, act }, observer, onObserver }: DemoBarProps) {
-  const running = state.nodes.filter((node) => node.process === "running");
+  // The choice shows at once, so that quick presses of an arrow key each move one step.
+  const [chosen, choose] = useState<string>();
+  const value = chosen ?? observer;
+  const running = state.nodes.filter((node) => node.process === "running" || node.name === value);
   return (
     <div class="demo" role="group" aria-label="Break the cluster">
       <button type="button" onClick={() => act("add")}>
@@ -53,7 +56,13 @@ export function DemoBar({ demo: { state, act }, observer, onObserver }: DemoBarP
       </button>
       <label>
         Seen by{" "}
-        <select value={observer} onChange={(event) => onObserver(event.currentTarget.value)}>
+        <select
+          value={value}
+          onChange={({ currentTarget }) => {
+            choose(currentTarget.value);
+            onObserver(currentTarget.value);
+          }}
+        >
           {running.map(({ name }) => (
             <option key={name} value={name}>
               {name}
@@ -66,6 +75,7 @@ export function DemoBar({ demo: { state, act }, observer, onObserver }: DemoBarP
   );
 }
 
+/** An action has the same position as its opposite, so that the button keeps the focus. */
 const ACTIONS: Readonly<Record<string, readonly (readonly [action: string, label: string])[]>> = {
   running: [
     ["kill", "Kill"],
@@ -73,8 +83,8 @@ const ACTIONS: Readonly<Record<string, readonly (readonly [action: string, label
     ["leave", "Leave gracefully"],
   ],
   paused: [
-    ["resume", "Resume"],
     ["kill", "Kill"],
+    ["resume", "Resume"],
   ],
   killed: [["start", "Start again"]],
   left: [["start", "Start again"]],
@@ -89,10 +99,10 @@ export function NodeButtons({ demo: { state, act }, name }: { demo: Demo; name: 
   );
   return (
     <p class="demo">
-      {actions.map(([action, label]) => (
+      {actions.map(([action, label], i) => (
         <button
           type="button"
-          key={action}
+          key={i}
           onClick={() => act(`nodes/${encodeURIComponent(name)}/${action}`)}
         >
           {label}

@@ -14,7 +14,8 @@ export type FeedState = "connecting" | "live" | "stale" | "locked";
 
 export interface FeedNeeds {
   onEvent(event: EventJson): void;
-  onState(state: FeedState): void;
+  /** @param failure the reason why a connection could not be opened */
+  onState(state: FeedState, failure?: string): void;
   /** Called when an event or a keep-alive comment arrives. */
   onSign(): void;
 }
@@ -26,7 +27,7 @@ const SILENCE_MS = 20_000;
  * seconds.
  */
 const FIRST_WAIT_MS = 500;
-const MAX_WAIT_MS = 5000;
+const MAX_WAIT_MS = 2000;
 
 export class EventFeed {
   readonly #needs: FeedNeeds;
@@ -64,6 +65,7 @@ export class EventFeed {
       }, SILENCE_MS);
     };
     let isLocked = false;
+    let failure: string | undefined;
     try {
       quiet();
       const response = await ask("v1/events", { signal });
@@ -82,13 +84,14 @@ export class EventFeed {
       }
     } catch (error) {
       isLocked = error instanceof TokenNeeded;
+      if (!isLive && !isSilent) failure = (error as Error).message;
     }
     if (this.#request !== request) return;
     clearTimeout(this.#timer);
     // The end of a stream also shows that the agent was alive until now.
     if (isLive && !isSilent) this.#needs.onSign();
     if (isLocked) return this.#needs.onState("locked");
-    this.#needs.onState("stale");
+    this.#needs.onState("stale", failure);
     this.#timer = setTimeout(() => this.open(), this.#wait);
     this.#wait = Math.min(2 * this.#wait, MAX_WAIT_MS);
   }

@@ -57,6 +57,10 @@ const OUTAGES: ReadonlySet<FindingCode> = new Set([
   "join-failed",
 ]);
 
+export function hasHeadline({ code, isNote }: Pick<Finding, "code" | "isNote">): boolean {
+  return isNote !== true && HEADLINES[code] !== undefined;
+}
+
 export function isOutage({ code, isNote }: Pick<Finding, "code" | "isNote">): boolean {
   return isNote !== true && OUTAGES.has(code);
 }
@@ -69,7 +73,7 @@ export function headline(
   members: ClusterSentence,
   findings: readonly Pick<Finding, "code" | "isNote">[],
 ): ClusterSentence {
-  const worst = findings.find(({ code, isNote }) => isNote !== true && HEADLINES[code]);
+  const worst = findings.find(hasHeadline);
   const main = worst && HEADLINES[worst.code];
   if (worst === undefined || main === undefined) return members;
   const outage = findings.find(isOutage);

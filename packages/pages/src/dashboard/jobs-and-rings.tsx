@@ -5,18 +5,20 @@
 import type { RingJson, WorkJson } from "../../../agent/src/answers/rings.ts";
 import { counted, nameList } from "../parts/amounts.ts";
 import { duration } from "../parts/duration.ts";
+import { pauseFor } from "./pace.ts";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 import { withCode } from "./warnings.tsx";
 
-type Halt = RingJson["halt"];
+type Halt = NonNullable<RingJson["halt"]>;
 type Job = WorkJson["jobs"][number];
 
-/** The interval is long because each refresh queries every member. */
-const REFRESH_MS = 5000;
+/** The longest pause between two requests, each of which makes the agent ask every member. */
+const MAX_PAUSE_MS = 5000;
 
-export function JobsAndRings() {
-  const work = useAnswer<WorkJson>("v1/work", REFRESH_MS);
+export function JobsAndRings({ members }: { members: number }) {
+  const everyMs = Math.min(MAX_PAUSE_MS, pauseFor(members));
+  const work = useAnswer<WorkJson>("v1/work", { everyMs });
   const { jobs = [], locks = [], rings = [] } = work.value ?? {};
   return (
     <>
@@ -32,7 +34,8 @@ export function JobsAndRings() {
                 {name}
               </th>
               <td class="wide">
-                {runner === null ? <Halted what="No runner" halt={halt} /> : timed(runner, heldMs)}
+                {runner === null ? halt === null && "No runner yet" : timed(runner, heldMs)}
+                {halt && <Halted halt={halt} />}
                 <LastError failure={failure} />
               </td>
               <td class="wide">{nameList(waiting)}</td>
@@ -72,7 +75,7 @@ export function JobsAndRings() {
               </td>
               <td class="wide">
                 {halt ? (
-                  <Halted what="Halted" halt={halt} />
+                  <Halted halt={halt} />
                 ) : (
                   `works${coordinator ? `, led by ${coordinator}` : ""}`
                 )}
@@ -118,15 +121,13 @@ function LastError({ failure }: { failure: Job["failure"] }) {
   );
 }
 
-function Halted({ what, halt }: { what: string; halt: Halt }) {
-  if (!halt) return <>{what} yet</>;
+function Halted({ halt }: { halt: Halt }) {
   return (
     <details>
       <summary class="bad">
-        {what} for {duration(halt.forMs)}
+        Halted for {duration(halt.forMs)}: {halt.words}
       </summary>
-      <p>{halt.words}</p>
-      <p>{withCode(halt.cure)}</p>
+      <p>{withCode(halt.cure)}.</p>
     </details>
   );
 }

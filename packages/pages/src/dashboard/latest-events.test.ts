@@ -1,14 +1,6 @@
 import { expect, it } from "vitest";
-import type { EventJson } from "../../../agent/src/answers/events.ts";
 import { latestEntries } from "./latest-events.ts";
-
-function event(type: "suspect" | "fail", name: string, second: number): EventJson {
-  const at = new Date(1000 * second).toISOString();
-  const reason = { type: "probeFailed", text: "no answer" };
-  const state = type === "fail" ? "dead" : type;
-  const member = { name, address: "", state, incarnation: 1, tags: {}, since: at, reason } as const;
-  return { type, at, member, reason };
-}
+import { event } from "./test/samples.ts";
 
 const zone = Array.from({ length: 20 }, (_, i) => [
   event("fail", `n${i}`, 1000 - i),
@@ -27,4 +19,22 @@ it("gives twenty deaths one line, and an earlier one its own", () => {
 
 it("claims no exact number if the beginning is forgotten", () => {
   expect(latestEntries(zone, false)[0]?.text).toBe("At least 20 members died");
+});
+
+it("does not count a member that has returned or was removed among later deaths", () => {
+  for (const type of ["join", "leave"] as const) {
+    const deaths = [event("fail", "n3", 20), event("fail", "n4", 19)];
+    const entries = latestEntries([...deaths, event(type, "n1", 10), event("fail", "n1", 5)], true);
+    expect(entries.map(({ text }) => text)).toEqual([
+      "2 members died",
+      type === "join" ? "n1 joined" : "n1 left",
+      "n1 is dead",
+    ]);
+  }
+});
+
+it("keeps deaths in one line if their members return only after the last death", () => {
+  const joins = [event("join", "a", 9), event("join", "b", 8)];
+  const entries = latestEntries([...joins, event("fail", "a", 2), event("fail", "b", 1)], true);
+  expect(entries.map(({ text }) => text)).toEqual(["2 members joined", "2 members died"]);
 });

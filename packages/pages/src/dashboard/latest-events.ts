@@ -1,6 +1,6 @@
 /**
  * Summarizes the latest events in a few lines. Events of one type that affect many members at about
- * the same time share a line.
+ * the same time share a line, which names only members for which it was still true at its time.
  * @module
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
@@ -25,6 +25,8 @@ const OF_MANY: Readonly<Partial<Record<EventJson["type"], string>>> = {
 
 interface Line {
   readonly newest: EventJson;
+  /** The position of `newest` in the list of events. */
+  readonly index: number;
   readonly names: Set<string>;
   oldestAt: number;
 }
@@ -36,21 +38,27 @@ interface Line {
 export function latestEntries(events: readonly EventJson[], isWhole: boolean): TimeLineEntry[] {
   const lines: Line[] = [];
   const open = new Map<string, Line>();
-  for (const event of events) {
+  /** For each member, its events that are newer than the current one, the oldest last. */
+  const newer = new Map<string, { readonly type: string; readonly index: number }[]>();
+  for (const [index, event] of events.entries()) {
+    const { type } = event;
     const at = Date.parse(event.at);
     const isOwn =
       "reason" in event && typeof event.reason === "object" && event.reason.type === "refuting";
-    const name =
-      "member" in event && event.type in OF_MANY && !isOwn ? event.member.name : undefined;
-    let line = name === undefined ? undefined : open.get(event.type);
-    if (line === undefined || line.oldestAt - at > TOGETHER_MS) {
-      line = { newest: event, names: new Set(), oldestAt: at };
+    const name = "member" in event && type in OF_MANY && !isOwn ? event.member.name : undefined;
+    const own = name === undefined ? [] : (newer.get(name) ?? []);
+    const undoneAt = own.findLast((next) => undoes(next.type, type))?.index ?? -1;
+    let line = name === undefined ? undefined : open.get(type);
+    if (line === undefined || line.oldestAt - at > TOGETHER_MS || undoneAt > line.index) {
+      line = { newest: event, index, names: new Set(), oldestAt: at };
       lines.push(line);
     }
     if (name === undefined) continue;
+    own.push({ type, index });
+    newer.set(name, own);
     line.names.add(name);
     line.oldestAt = at;
-    open.set(event.type, line);
+    open.set(type, line);
   }
   const knownFrom = isWhole ? -Infinity : Date.parse(events.at(-1)?.at ?? "");
   return lines.slice(0, MAX_LINES).map(({ newest, names, oldestAt }) => {
@@ -60,4 +68,11 @@ export function latestEntries(events: readonly EventJson[], isWhole: boolean): T
     const text = `${min}${figure(names.size)} members ${OF_MANY[newest.type]}`;
     return { at: entry.at, tone: entry.tone, text, detail: nameList([...names]) };
   });
+}
+
+/** Whether an event makes an earlier event about the same member untrue. */
+function undoes(later: string, earlier: string): boolean {
+  // A death confirms a suspicion, and the state of UDP says nothing about the state of the member.
+  if (earlier === "suspect" && later === "fail") return false;
+  return earlier.startsWith("udp") || !later.startsWith("udp");
 }

@@ -3,15 +3,15 @@
  * @module
  */
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ExplanationJson } from "../../../agent/src/http/routes/explain-json.ts";
 import { duration } from "../parts/duration.ts";
 import { TimeLine } from "../parts/time-line.tsx";
 import { Unbroken } from "../parts/unbroken.tsx";
 import { visible } from "../parts/visible-text.ts";
-import { askJson } from "./api.ts";
 import { changeEntries } from "./event-entry.ts";
+import { useAnswer } from "./use-answer.ts";
 
 export interface MemberDetailsProps {
   readonly name: string;
@@ -24,29 +24,13 @@ export interface MemberDetailsProps {
 }
 
 export function MemberDetails({ name, member, now, onClose, children }: MemberDetailsProps) {
-  const [details, setDetails] = useState<ExplanationJson>();
-  const [failure, setFailure] = useState<string>();
   const heading = useRef<HTMLHeadingElement>(null);
-  useEffect(() => {
-    heading.current?.focus({ preventScroll: true });
-  }, [name]);
-  useEffect(() => {
-    let isCurrent = true;
-    const path = `v1/members/${encodeURIComponent(name)}/explain`;
-    askJson<ExplanationJson>(path).then(
-      (answer) => {
-        if (!isCurrent) return;
-        setDetails(answer);
-        setFailure(undefined);
-      },
-      (error: Error) => isCurrent && setFailure(error.message),
-    );
-    return () => {
-      isCurrent = false;
-    };
-  }, [name, member?.since, member?.state, member?.incarnation]);
-  const current = details?.name === name ? details : undefined;
-  const known = member ?? current?.member;
+  useLayoutEffect(() => heading.current?.focus({ preventScroll: true }), [name]);
+  const { value: current, failure } = useAnswer<ExplanationJson>(
+    `v1/members/${encodeURIComponent(name)}/explain`,
+    { version: `${member?.state} ${member?.since} ${member?.incarnation}` },
+  );
+  const known = member ?? (failure === undefined ? current?.member : undefined);
   return (
     <section class="story" aria-labelledby="story">
       <h2 id="story" ref={heading} tabIndex={-1}>
@@ -68,8 +52,8 @@ export function MemberDetails({ name, member, now, onClose, children }: MemberDe
       {children}
       {failure !== undefined && <p role="alert">{failure}</p>}
       {current && <TimeLine now={now} entries={changeEntries(current.history)} />}
-      {current && <Suspicion details={current} now={now} />}
-      {current && known?.state === "dead" && (
+      {current && known?.state === "suspect" && <Suspicion details={current} now={now} />}
+      {known?.state === "dead" && (
         <p class="cure">
           If it will not come back: <code>hearsay force-leave {quoted(name)}</code>
         </p>

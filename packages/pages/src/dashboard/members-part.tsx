@@ -3,7 +3,6 @@
  * events.
  * @module
  */
-import { useRef, useState } from "preact/hooks";
 import type { HearsayStats } from "hearsay";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import { TimeLine } from "../parts/time-line.tsx";
@@ -14,6 +13,7 @@ import type { Demo } from "./demo-controls.tsx";
 import { latestEntries } from "./latest-events.ts";
 import { MemberDetails } from "./member-details.tsx";
 import { Members } from "./members.tsx";
+import { goTo } from "./navigation.tsx";
 import { OtherViews } from "./other-views.tsx";
 import type { Examination } from "./use-examination.ts";
 import { Warnings } from "./warnings.tsx";
@@ -21,8 +21,15 @@ import { Warnings } from "./warnings.tsx";
 export interface MembersPartProps {
   readonly cluster: Cluster;
   readonly observer: string;
+  /** The time of the view, by the agent's clock. It stops while the view is stale. */
+  readonly now: number;
+  readonly isLive: boolean;
+  /** The name of the member whose details are shown. */
+  readonly open: string | undefined;
   /** The members as seen by another member, if that member's view is shown. */
   readonly seen: readonly MemberJson[] | undefined;
+  /** Whether that member has stopped providing its view. */
+  readonly isOtherStale: boolean;
   readonly demo: Demo | undefined;
   readonly degraded: NonNullable<HearsayStats["degraded"]>;
   /** One line, with the name and the state, for each member that is suspect, dead or degraded. */
@@ -37,15 +44,14 @@ export interface MembersPartProps {
 
 export function MembersPart(props: MembersPartProps) {
   const { cluster, observer, seen, demo, degraded, trouble, examination, isHidden, onView } = props;
-  const [open, setOpen] = useState<string>();
-  const opener = useRef<Element | null>(null);
-  const { now, history, latest } = cluster;
+  const { open, now, isLive, isOtherStale } = props;
+  const { history, latest } = cluster;
   const members = [...cluster.members.values()];
   const close = (): void => {
-    setOpen(undefined);
-    if (opener.current instanceof HTMLElement) opener.current.focus();
+    document.querySelector<HTMLElement>(".members tr.open .name")?.focus();
+    goTo("members");
   };
-  const hasProblem = trouble !== "" || examination.result?.findings.some(({ isNote }) => !isNote);
+  const hasProblem = trouble !== "" || examination.findings.some(({ isNote }) => !isNote);
   return (
     <div
       class={hasProblem ? "overview has-trouble" : "overview"}
@@ -60,12 +66,10 @@ export function MembersPart(props: MembersPartProps) {
       )}
       <Members
         {...{ now, open, degraded }}
+        isStale={isOtherStale}
         members={seen ?? members}
         isOtherView={seen !== undefined}
-        onOpen={(name) => {
-          opener.current = document.activeElement;
-          setOpen(name === open ? undefined : name);
-        }}
+        onOpen={(name) => goTo("members", name === open ? undefined : name)}
       />
       <aside>
         {open !== undefined && (
@@ -81,7 +85,7 @@ export function MembersPart(props: MembersPartProps) {
           </MemberDetails>
         )}
         <Warnings examination={examination} trouble={trouble} />
-        <OtherViews observer={observer} members={members} trouble={trouble} />
+        {isLive && <OtherViews observer={observer} members={members} trouble={trouble} />}
         <section>
           <h2>Latest events</h2>
           {latest.length === 0 && <p class="soft">Nothing has happened yet.</p>}

@@ -26,10 +26,12 @@ export interface MembersProps {
   readonly open: string | undefined;
   /** Whether the states come from another member, which does not report when they last changed. */
   readonly isOtherView: boolean;
+  readonly isStale: boolean;
   onOpen(name: string): void;
 }
 
-export function Members({ members, degraded, now, open, isOtherView, onOpen }: MembersProps) {
+export function Members(props: MembersProps) {
+  const { members, degraded, now, open, isOtherView, isStale, onOpen } = props;
   const [chosen, choose] = useState<string>();
   const [picked, pick] = useState<{ readonly tag: string; readonly value: string | undefined }>();
   const [search, setSearch] = useState("");
@@ -44,7 +46,7 @@ export function Members({ members, degraded, now, open, isOtherView, onOpen }: M
   const found = findMembers(only?.members ?? members, search);
   const hasTags = members.some((member) => Object.keys(member.tags).length > 0);
   return (
-    <div class="members">
+    <div class={isStale ? "members is-stale" : "members"}>
       <div class="tools">
         <input
           type="search"

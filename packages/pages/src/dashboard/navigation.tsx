@@ -1,9 +1,9 @@
 /**
- * The tabs of the dashboard. The URL holds the selected tab, so that links and the back button
- * work.
+ * The tabs of the dashboard. The URL holds the selected tab and the open member or map, as in
+ * `#data/flags`, so that links, reloads and the back button work.
  * @module
  */
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { HOST } from "./host.ts";
 
 const PARTS = [
@@ -22,14 +22,37 @@ const SERVED = PARTS.filter(([part]) => part !== "serf" || HOST === "agent" || H
 
 export type PagePart = (typeof PARTS)[number][0];
 
-export function usePagePart(): PagePart {
+export interface Place {
+  readonly part: PagePart;
+  /** The name of the open member or map. */
+  readonly open: string | undefined;
+}
+
+export function goTo(part: PagePart, open?: string): void {
+  const name = open === undefined ? "" : `/${encodeURIComponent(open.toWellFormed())}`;
+  location.hash = part + name;
+}
+
+export function usePlace(): Place {
   const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const follow = (): void => setHash(location.hash);
     addEventListener("hashchange", follow);
     return () => removeEventListener("hashchange", follow);
   }, []);
-  return SERVED.find(([part]) => hash === `#${part}`)?.[0] ?? "members";
+  const [, wanted, name] = /^#([^/]*)(?:\/(.+))?$/u.exec(hash) ?? [];
+  const part = SERVED.find(([one]) => one === wanted)?.[0];
+  if (part === undefined) return { part: "members", open: undefined };
+  return { part, open: name && decoded(name) };
+}
+
+function decoded(name: string): string {
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    // A URL that was typed by hand can have a plain percent sign.
+    return name;
+  }
 }
 
 export function PartLinks({ shown }: { shown: PagePart }) {

@@ -3,13 +3,16 @@
  * has no side effects.
  * @module
  */
-import { useEffect, useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
-import { askJson } from "./api.ts";
+import type { Cluster } from "./cluster.ts";
+import { pauseFor } from "./pace.ts";
+import { useAnswer } from "./use-answer.ts";
 
-/** The polling interval. It is short enough for a user, and puts little load on the agent. */
-const EVERY_MS = 10_000;
+/** The longest pause between two requests, each of which transfers a whole list of members. */
+const MAX_PAUSE_MS = 10_000;
+/** A member that takes longer to answer counts as not responding. */
+const TIMEOUT_MS = 4000;
 
 export interface OtherView {
   /** The member whose view is shown. */
@@ -19,38 +22,33 @@ export interface OtherView {
    * response.
    */
   readonly alive: ReadonlySet<string> | undefined;
+  /** The time of `alive`, by the agent's clock. */
   readonly seenAt: number;
-  /** The reason why the latest request failed. */
-  readonly failure?: string;
+  /** The reason why the member no longer provides its view. */
+  readonly failure: string | undefined;
 }
 
-/**
- * @returns the view, and a function that selects a member's view, or the agent's own view if called
- * with `undefined`
- */
-export function useOtherView(): [OtherView | undefined, (name: string | undefined) => void] {
-  const [name, show] = useState<string>();
-  const [view, setView] = useState<OtherView>();
-  useEffect(() => {
-    if (name === undefined) return undefined;
-    let isOpen = true;
-    setView({ name, alive: undefined, seenAt: Date.now() });
-    const read = (): void => {
-      if (document.visibilityState !== "visible") return;
-      askJson<ViewJson>(`v1/members/${encodeURIComponent(name)}/view`, { method: "POST" }).then(
-        ({ alive }) => isOpen && setView({ name, alive: new Set(alive), seenAt: Date.now() }),
-        ({ message: failure }: Error) =>
-          isOpen && setView((before) => before && { ...before, failure }),
-      );
-    };
-    read();
-    const timer = setInterval(read, EVERY_MS);
-    return () => {
-      isOpen = false;
-      clearInterval(timer);
-    };
-  }, [name]);
-  return [name === undefined ? undefined : view, show];
+/** @param name the member whose view is wanted, or `undefined` for the agent's own view */
+export function useOtherView(name: string | undefined, cluster: Cluster): OtherView | undefined {
+  const state = name && cluster.members.get(name)?.state;
+  const { value, at, failure } = useAnswer<ViewJson>(
+    name && `v1/members/${encodeURIComponent(name)}/view`,
+    {
+      method: "POST",
+      everyMs: Math.min(MAX_PAUSE_MS, pauseFor(cluster.members.size)),
+      timeoutMs: TIMEOUT_MS,
+      version: state,
+    },
+  );
+  if (name === undefined) return undefined;
+  // A suspect member may still answer, in which case its view is current.
+  const isGone = state !== "alive" && state !== "suspect";
+  return {
+    name,
+    alive: value && new Set(value.alive),
+    seenAt: cluster.agentTime(at ?? Date.now()),
+    failure: isGone ? (state === "dead" ? "it is dead" : "it has left") : failure,
+  };
 }
 
 /**

@@ -1,15 +1,17 @@
 /**
  * Describes, in sentences, how other members' views of the cluster differ from this agent's view.
  *
- * The page queries other members when a member is suspect or dead, and on demand. Each request
- * reads one list of members and has no side effects.
+ * The page queries other members while a member is suspect or dead or the views differ, and on
+ * demand. Each request reads one list of members and has no side effects.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import { nameList } from "../parts/amounts.ts";
+import { clockTime } from "../parts/duration.ts";
 import { askJson } from "./api.ts";
+import { pauseFor } from "./pace.ts";
 import { differences } from "./view-differences.ts";
 
 /**
@@ -31,6 +33,7 @@ const MAX_SENTENCES = 2;
 const SETTLE_MS = 5000;
 
 interface Comparison {
+  readonly at: number;
   readonly asked: number;
   readonly silent: readonly string[];
   readonly sentences: readonly string[];
@@ -44,12 +47,14 @@ export interface OtherViewsProps {
 }
 
 export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
-  const [result, setResult] = useState<Comparison | "asking">();
+  const [shown, setResult] = useState<Comparison>();
+  const [isAsking, setAsking] = useState(false);
   const round = useRef(0);
   const alive = members.filter(({ state }) => state === "alive").map(({ name }) => name);
   const others = alive.filter((name) => name !== observer);
+  const state = JSON.stringify([observer, trouble, alive.toSorted()]);
   const compare = async (): Promise<void> => {
-    setResult("asking");
+    setAsking(true);
     const step = Math.max(1, Math.ceil(others.length / MAX_ASKED));
     const asked = others.filter((_, i) => i % step === 0);
     const views: ViewJson[] = [];
@@ -69,21 +74,28 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
     }
     await previous;
     if (own !== round.current) return;
-    setResult({ asked: views.length, silent, sentences: differences(alive, views) });
+    setAsking(false);
+    setResult({
+      at: Date.now(),
+      asked: views.length,
+      silent,
+      sentences: differences(alive, views),
+    });
   };
   useEffect(() => {
     // Discard the result, because it describes an earlier state of the cluster.
     round.current++;
     setResult(undefined);
-    if (trouble === "") return undefined;
-    const timer = setTimeout(() => {
-      if (document.visibilityState === "visible") void compare();
-    }, SETTLE_MS);
-    return () => clearTimeout(timer);
-  }, [trouble]);
+    setAsking(false);
+  }, [state]);
+  const isDue = trouble !== "" || (shown && shown.sentences.length + shown.silent.length > 0);
+  useEffect(() => {
+    if (!isDue || isAsking) return undefined;
+    const pauseMs = shown ? Math.max(SETTLE_MS, pauseFor(members.length)) : SETTLE_MS;
+    const timer = setInterval(() => document.hidden || void compare(), pauseMs);
+    return () => clearInterval(timer);
+  }, [state, isDue, isAsking]);
   if (others.length === 0) return null;
-  const isAsking = result === "asking";
-  const shown = result === undefined || isAsking ? undefined : result;
   return (
     <section aria-busy={isAsking}>
       <h2>What others see</h2>
@@ -100,7 +112,7 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
       )}
       {shown && shown.silent.length > 0 && <p>No answer from {nameList(shown.silent)}.</p>}
       <p class="soft">
-        {isAsking && "Asking other members …"}
+        {isAsking && !shown && "Asking other members … "}
         {shown && shown.asked > 0 && shown.sentences.length === 0 && (
           <>
             {shown.asked === 1
@@ -109,11 +121,10 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
             the same.{" "}
           </>
         )}
-        {!isAsking && (
-          <button type="button" class="link" onClick={() => void compare()}>
-            {shown ? "Compare again" : "Compare with other members"}
-          </button>
-        )}
+        {shown && `Compared at ${clockTime(shown.at, shown.at)}. `}
+        <button type="button" class="link" onClick={() => isAsking || void compare()}>
+          {shown ? "Compare again" : "Compare with other members"}
+        </button>
       </p>
     </section>
   );

@@ -6,6 +6,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { figure } from "../parts/amounts.ts";
+import { clockTime } from "../parts/duration.ts";
 import type { Answer } from "./use-answer.ts";
 
 /** The number of rows per page. This many rows fit on one screen. */
@@ -18,10 +19,12 @@ export interface PagedTableProps<Row> {
   readonly rows: readonly Row[];
   /** Renders the `tr` element of a row. */
   row(row: Row): ComponentChildren;
+  /** The index of a row that the first page to be shown must contain. */
+  readonly startAt?: number;
 }
 
-export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>) {
-  const [wanted, turnTo] = useState(0);
+export function PagedTable<Row>({ what, heads, rows, row, startAt = 0 }: PagedTableProps<Row>) {
+  const [wanted, turnTo] = useState(Math.floor(Math.max(0, startAt) / PAGE_ROWS));
   const last = Math.max(0, Math.ceil(rows.length / PAGE_ROWS) - 1);
   const page = Math.min(wanted, last);
   const from = page * PAGE_ROWS;
@@ -93,11 +96,17 @@ export interface SectionProps {
 }
 
 /** A section of the page with its own request, which may be in flight or may have failed. */
-export function Section({ title, answer: { value, failure }, none, children }: SectionProps) {
+export function Section({ title, answer, none, children }: SectionProps) {
+  const { value, at, failure } = answer;
   return (
     <section class="part">
       <h2>{title}</h2>
-      {failure !== undefined && <p role="alert">Could not read this: {failure}.</p>}
+      {failure !== undefined && (
+        <p role="alert">
+          Could not read this: {failure}.
+          {at !== undefined && ` Below is the state at ${clockTime(at, Date.now())}.`}
+        </p>
+      )}
       {value === undefined && failure === undefined && <p class="soft">Loading …</p>}
       {value !== undefined && none && <p class="soft">{none}</p>}
       {children}

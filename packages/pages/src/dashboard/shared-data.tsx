@@ -1,25 +1,31 @@
 /**
- * Lists the maps, sets, counters and topics that this node has open. Only these can be browsed, so
- * that browsing never opens anything.
+ * Lists the maps, sets, counters and topics that this node has open, and its spare replicas. Only
+ * open maps can be browsed, so that browsing never opens anything.
  * @module
  */
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { TopicJson } from "../../../agent/src/answers/topics.ts";
 import type { HeldMapJson } from "../../../agent/src/http/dashboard/dashboard-maps.ts";
 import { byteSize, counted, figure } from "../parts/amounts.ts";
 import { MapBrowser } from "./map-browser.tsx";
+import { goTo } from "./navigation.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** The polling interval. It is short enough for a user, and puts little load on the agent. */
-const EVERY_MS = 5000;
-
-export function SharedData() {
-  const maps = useAnswer<{ maps: HeldMapJson[] }>("v1/dashboard/maps", EVERY_MS);
-  const topics = useAnswer<{ topics: TopicJson[] }>("v1/topics", EVERY_MS);
-  const [name, open] = useState<string>();
-  const opened = maps.value?.maps.find((map) => map.name === name);
-  if (opened !== undefined) return <MapBrowser map={opened} onBack={() => open(undefined)} />;
+/** `open` is the name of the map to browse. */
+export function SharedData({ open }: { open: string | undefined }) {
+  const maps = useAnswer<{ maps: HeldMapJson[] }>("v1/dashboard/maps");
+  const topics = useAnswer<{ topics: TopicJson[] }>("v1/topics");
+  const rows = maps.value?.maps ?? [];
+  const browsed = useRef<string>(undefined);
+  const browsedButton = useRef<HTMLButtonElement>(null);
+  browsed.current = open ?? browsed.current;
+  useLayoutEffect(() => browsedButton.current?.focus(), [open]);
+  if (open !== undefined) {
+    if (maps.value === undefined) return <Section title={open} answer={maps} />;
+    const map = rows.find(({ name }) => name === open);
+    return <MapBrowser key={open} name={open} map={map} onBack={() => goTo("data")} />;
+  }
   return (
     <>
       <Section
@@ -30,17 +36,23 @@ export function SharedData() {
         <PagedTable
           what="maps"
           heads={["Name", "Kind", "Size", "Copies"]}
-          rows={maps.value?.maps ?? []}
+          rows={rows}
+          startAt={rows.findIndex(({ name }) => name === browsed.current)}
           row={(map) => (
-            <tr key={map.name}>
+            <tr key={`${map.kind} ${map.name}`}>
               <th scope="row">
-                <button type="button" class="name" onClick={() => open(map.name)}>
+                <button
+                  type="button"
+                  class="name"
+                  ref={map.name === browsed.current ? browsedButton : null}
+                  onClick={() => goTo("data", map.name)}
+                >
                   {map.name}
                 </button>
               </th>
               <td>{map.isDurable === true ? "durable map" : map.kind}</td>
               <td>{sizeLabel(map)}</td>
-              <td>{counted(map.copies, "copy", "copies")}</td>
+              <td class="wide">{copiesLabel(map)}</td>
             </tr>
           )}
         />
@@ -71,4 +83,14 @@ export function SharedData() {
 function sizeLabel({ kind, keys, bytes }: HeldMapJson): string {
   if (kind === "counter") return byteSize(bytes);
   return `${counted(keys, kind === "set" ? "element" : "key")}, ${byteSize(bytes)}`;
+}
+
+/** Formats a label such as `2 copies: this node, b (spare)`. */
+function copiesLabel({ copies, spares, others, isSpare }: HeldMapJson): string {
+  const named = [{ name: "this node", isSpare }, ...others];
+  const names = named.map((one) => (one.isSpare ? `${one.name} (spare)` : one.name)).join(", ");
+  const moreSpares = spares - named.filter((one) => one.isSpare).length;
+  const more = copies > named.length ? ` and ${figure(copies - named.length)} more` : "";
+  const ofMore = moreSpares > 0 ? ` (${figure(moreSpares)} spare)` : "";
+  return `${counted(copies, "copy", "copies")}: ${names}${more}${ofMore}`;
 }

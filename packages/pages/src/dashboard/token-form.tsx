@@ -2,19 +2,30 @@
  * The form that prompts for the API token.
  * @module
  */
-import { useState } from "preact/hooks";
-import { hasToken, keepToken } from "./api.ts";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { hasToken, signIn, TokenNeeded } from "./api.ts";
+
+const REJECTED = "The server rejected this token.";
 
 export function TokenForm({ onToken }: { onToken(): void }) {
   const [token, setToken] = useState("");
+  const [failure, setFailure] = useState(hasToken() ? REJECTED : undefined);
+  const input = useRef<HTMLInputElement>(null);
+  useEffect(() => input.current?.focus(), []);
+  const fail = (error: Error): void => {
+    const isRejected = error instanceof TokenNeeded;
+    setFailure(isRejected ? REJECTED : `The token could not be checked: ${error.message}.`);
+    input.current?.focus();
+    input.current?.select();
+  };
   return (
     <main>
       <form
         class="token"
         onSubmit={(event) => {
           event.preventDefault();
-          keepToken(token.trim());
-          onToken();
+          setFailure(undefined);
+          signIn(token.trim()).then(onToken, fail);
         }}
       >
         <h1>This dashboard needs a token.</h1>
@@ -23,6 +34,7 @@ export function TokenForm({ onToken }: { onToken(): void }) {
         </label>
         <input
           id="token"
+          ref={input}
           type="password"
           autocomplete="off"
           required
@@ -30,7 +42,7 @@ export function TokenForm({ onToken }: { onToken(): void }) {
           onInput={(event) => setToken(event.currentTarget.value)}
         />
         <button type="submit">Open</button>
-        {hasToken() && <p role="alert">The server rejected this token.</p>}
+        {failure !== undefined && <p role="alert">{failure}</p>}
         <p class="soft">The page keeps the token until you close the tab.</p>
       </form>
     </main>

@@ -6,8 +6,9 @@
 import { useEffect, useState } from "preact/hooks";
 import type { HearsayStats } from "hearsay";
 import { byteSize, figure } from "../parts/amounts.ts";
-import { clockTime } from "../parts/duration.ts";
+import { clockTime, duration } from "../parts/duration.ts";
 import { Plot } from "../parts/plot.tsx";
+import { MAX_PAUSE_MS } from "./pace.ts";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
@@ -36,7 +37,7 @@ interface Sample {
 }
 
 export function Traffic() {
-  const answer = useAnswer<HearsayStats>("v1/stats", EVERY_MS);
+  const answer = useAnswer<HearsayStats>("v1/stats", { everyMs: EVERY_MS });
   const { value: stats } = answer;
   const [samples, setSamples] = useState<readonly Sample[]>([]);
   useEffect(() => {
@@ -67,6 +68,10 @@ export function Traffic() {
             </tr>
           )}
         />
+        <p class="soft">
+          The figures include the checks of this page, which cause a peak every{" "}
+          {duration(MAX_PAUSE_MS)}.
+        </p>
       </Section>
       {stats && (
         <Section title="Dropped" answer={{ value: stats }} none={drops.length === 0 && "Nothing."}>

@@ -1,86 +1,77 @@
 /**
  * The findings of `hearsay doctor`, run by this agent.
  *
- * The agent sends packets to up to 64 members, which takes several seconds. So the page requests an
- * examination only every 30 s, sooner after a change, and on demand. A page in the background
- * requests none.
+ * The agent sends packets to up to 64 members, which takes several seconds. So the pause between
+ * examinations grows with the cluster, and a page in the background continues only while its title
+ * shows a finding. The halts are polled separately, because that is cheap in any cluster.
  * @module
  */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { diagnose } from "hearsay";
 import type { Finding, NodeReport } from "hearsay";
-import { askJson } from "./api.ts";
+import type { Cluster } from "./cluster.ts";
+import { changedSince, currentReport } from "./current-report.ts";
+import { hasHeadline } from "./headline.ts";
+import { MAX_PAUSE_MS, pauseFor } from "./pace.ts";
+import { useAnswer } from "./use-answer.ts";
 
-/**
- * The page must poll, because no event tells the agent that another member's database or job is
- * failing.
- */
-const REFRESH_MS = 30_000;
-/**
- * The minimum time between two examinations that are triggered by changes, because each examination
- * sends requests to the cluster.
- */
-const PAUSE_MS = 20_000;
-/**
- * The page waits this long, which is three probe intervals in a LAN, because a suspect member may
- * still refute the suspicion.
- */
-const SETTLE_MS = 3000;
-
-interface Result {
-  readonly at: number;
-  readonly findings: readonly Finding[];
-  readonly failure?: string;
-}
+/** An examination of many unreachable members takes a large part of this time. */
+const TIMEOUT_MS = 120_000;
 
 export interface Examination {
-  /** The latest result. It stays available while the next examination runs. */
-  readonly result: Result | undefined;
+  readonly findings: readonly Finding[];
+  /** The examination that the findings include. */
+  readonly checked: { readonly at: number; readonly isOutdated: boolean } | undefined;
+  /** The reason why the latest examination failed. */
+  readonly failure: string | undefined;
+  /** Whether the user is waiting for an examination. A periodic examination does not count. */
   readonly isAsking: boolean;
+  /** Whether the latest examination is one that the user has requested. */
+  readonly isRequested: boolean;
   examine(): void;
 }
 
 /**
  * @param observer the agent's name, or `undefined` while no agent responds
- * @param trouble the problems that the page knows without an examination; empty if there are none
+ * @param now the time by the agent's clock
+ * @param isQuiet whether to examine rarely, so that the tests do not drown the node's own traffic
  */
-export function useExamination(observer: string | undefined, trouble: string): Examination {
-  const [result, setResult] = useState<Result>();
-  const [isAsking, setAsking] = useState(false);
-  const troubleExaminedAt = useRef(-Infinity);
-  const latest = useRef(0);
-  const examine = (): void => {
-    const id = ++latest.current;
-    const finish = (outcome: Omit<Result, "at">): void => {
-      if (id !== latest.current) return;
-      setResult({ at: Date.now(), ...outcome });
-      setAsking(false);
-    };
-    if (trouble !== "") troubleExaminedAt.current = performance.now();
-    setAsking(true);
-    askJson<NodeReport>("v1/examination", { method: "POST" })
-      .then((report) => finish({ findings: diagnose({ reports: [report], silent: [] }) }))
-      .catch((error: Error) => finish({ findings: [], failure: error.message }));
+export function useExamination(
+  observer: string | undefined,
+  cluster: Cluster,
+  now: number,
+  isQuiet: boolean,
+): Examination {
+  const { members } = cluster;
+  const [requestedAt, request] = useState(-Infinity);
+  const isInTitle = useRef(false);
+  const answer = useAnswer<NodeReport>(observer && "v1/examination", {
+    method: "POST",
+    everyMs: isQuiet ? MAX_PAUSE_MS : pauseFor(members.size),
+    timeoutMs: TIMEOUT_MS,
+    isForTitle: isInTitle.current,
+    version: `${requestedAt} ${isQuiet}`,
+    source: observer,
+  });
+  const polled = useAnswer<Pick<NodeReport, "halts">>(observer && "v1/dashboard/halts", {
+    source: observer,
+    isForTitle: true,
+  });
+  const { value: report, at = -Infinity, failure } = answer;
+  const isCurrent = failure === undefined && answer.isPaused !== true;
+  const examined = report && isCurrent ? { report, at: cluster.agentTime(at) } : undefined;
+  const halts = polled.failure === undefined ? polled.value?.halts : undefined;
+  const reports =
+    observer === undefined ? [] : [currentReport(examined, { observer, members, halts, now })];
+  const isAsking = answer.isAsking === true && (!examined || at < requestedAt);
+  const findings = diagnose({ reports, silent: [] });
+  isInTitle.current = findings.some(hasHeadline);
+  return {
+    findings,
+    checked: examined && { at: examined.at, isOutdated: changedSince(examined, members).size > 0 },
+    failure: observer === undefined ? "the node is not responding" : failure,
+    isAsking,
+    isRequested: at - requestedAt < pauseFor(0),
+    examine: () => request(Date.now()),
   };
-  useEffect(() => {
-    // Discard the advice, because it would mislead if the members have recovered or another agent
-    // is selected.
-    latest.current++;
-    setResult(undefined);
-    setAsking(false);
-  }, [observer, trouble === ""]);
-  useEffect(() => {
-    if (observer === undefined) return;
-    let timer: ReturnType<typeof setTimeout>;
-    const examineIn = (ms: number): void => {
-      timer = setTimeout(() => {
-        const isVisible = document.visibilityState === "visible";
-        if (isVisible) examine();
-        examineIn(isVisible ? REFRESH_MS : SETTLE_MS);
-      }, ms);
-    };
-    examineIn(Math.max(SETTLE_MS, troubleExaminedAt.current + PAUSE_MS - performance.now()));
-    return () => clearTimeout(timer);
-  }, [observer, trouble]);
-  return { result, isAsking, examine };
 }

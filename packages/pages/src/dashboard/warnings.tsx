@@ -14,8 +14,8 @@ import type { Examination } from "./use-examination.ts";
  * degraded.
  */
 export function Warnings({ examination, trouble }: { examination: Examination; trouble: string }) {
-  const { result, isAsking, examine } = examination;
-  const findings = headlineFirst(result?.findings ?? [], trouble);
+  const { checked, isAsking, examine } = examination;
+  const findings = headlineFirst(examination.findings, trouble);
   return (
     <section class="advice" aria-busy={isAsking}>
       <h2>What to do</h2>
@@ -26,10 +26,13 @@ export function Warnings({ examination, trouble }: { examination: Examination; t
           {findings.slice(1).map(remedyOf)}
         </details>
       )}
-      <p class="soft" role="status">
-        {resultLabel(examination)}{" "}
-        <button type="button" class="link" disabled={isAsking} onClick={examine}>
-          {result === undefined ? "Examine the network" : "Examine again"}
+      <p class="soft">
+        {/* Screen readers should not announce each periodic examination. */}
+        <span role="status" aria-live={examination.isRequested ? "polite" : "off"}>
+          {resultLabel(examination)}
+        </span>{" "}
+        <button type="button" class="link" onClick={examine}>
+          {checked === undefined ? "Examine the network" : "Examine again"}
         </button>
       </p>
     </section>
@@ -50,23 +53,25 @@ function headlineFirst(findings: readonly Finding[], trouble: string): Finding[]
 }
 
 function remedyOf(finding: Finding) {
-  const { code, about, cure } = finding;
+  const { code, about, cure, isNote } = finding;
   return (
     <div class="cure" key={`${code} ${about.join(" ")}`}>
-      <p>{shortSentence(finding)}</p>
+      <p>
+        {isNote && "Note: "}
+        {shortSentence(finding)}
+      </p>
       <p>{withCode(cure)}</p>
     </div>
   );
 }
 
-function resultLabel({ result, isAsking }: Examination): string {
+function resultLabel({ findings, checked, failure, isAsking }: Examination): string {
   if (isAsking) return "Checking the connection to each member …";
-  if (result === undefined) return "";
-  if (result.failure !== undefined) return `The check failed: ${result.failure}.`;
-  const at = clockTime(result.at, result.at);
-  return result.findings.length === 0
-    ? `This node found no problem at ${at}.`
-    : `Last checked at ${at}.`;
+  if (failure !== undefined) return `The check failed: ${failure}.`;
+  if (checked === undefined) return "";
+  const at = clockTime(checked.at, checked.at);
+  if (checked.isOutdated) return `Members have changed since the check at ${at}.`;
+  return findings.length === 0 ? `This node found no problem at ${at}.` : `Last checked at ${at}.`;
 }
 
 /** Renders text between backticks as code, because advice contains commands. */
