@@ -40,6 +40,9 @@ const IN_FLIGHT_MS = 100;
 
 export class Census {
   readonly losses: Loss[] = [];
+  /** When a late opener could copy the state from the last voters, which were closing. Nothing is lost. */
+  readonly continuations: { readonly fromMs: number; readonly toMs: number }[] = [];
+  readonly #closing = new Set<Counted>();
   readonly #setup: CensusSetup;
   readonly #now: () => number;
   /** The instances in the ring, with the start of their last successful call. */
@@ -74,6 +77,9 @@ export class Census {
 
   started(instance: Counted, isLate = false): void {
     if (isLate) this.#lateOpeners.add(instance);
+    const hasVoter = this.#present.keys().some(({ memory }) => this.#hasState(memory));
+    if (isLate && !hasVoter && this.#closing.size > 0)
+      this.continuations.push({ fromMs: this.#now(), toMs: this.#now() + IN_FLIGHT_MS });
     this.#present.set(instance, -Infinity);
     this.#unsettle(0);
     const meetsRival = this.#bypassed.delete(instance.memory) && this.#founders.size > 0;
@@ -97,13 +103,15 @@ export class Census {
   /** An instance leaves the ring. Unless `exited` follows, its process continues. */
   leaving(instance: Counted, keepsState = false): void {
     if (!this.#depart(instance)) return;
-    if (!keepsState) this.#keepers.delete(instance.memory);
+    if (keepsState) this.#closing.add(instance);
+    else this.#keepers.delete(instance.memory);
     const known = this.losses.length;
     this.#count();
     this.#open.push(...this.losses.slice(known));
   }
 
   exited(instance: Counted, isCrash: boolean): void {
+    this.#closing.delete(instance);
     this.#depart(instance);
     const departure = this.#departures.findLast((one) => one.instance === instance);
     if (departure === undefined) return;

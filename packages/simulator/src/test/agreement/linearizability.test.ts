@@ -115,6 +115,14 @@ test("take may also withhold a value that the old leader accepted without an ans
   ]);
 });
 
+test("a continued ring may withhold an earlier value, but loses nothing", () => {
+  const isLegal = (row: Row) =>
+    !firstIllegalCall(history(["update", 7, 0, 1, 2], row), [
+      { fromMs: 3, toMs: 3, keepsValues: true },
+    ]);
+  expect([isLegal(["take", 0, 0, 4, 5]), isLegal(["latest", 0, 0, 4, 5])]).toEqual([true, false]);
+});
+
 test("a value that is taken twice is found", () => {
   expect(secondTake(history(["take", 0, 7, 0, 1], ["take", 0, 7, 2, 3]))?.calledMs).toBe(2);
   expect(secondTake(history(["take", 0, 0, 0, 1], ["take", 0, 0, 2, 3]))).toBeUndefined();

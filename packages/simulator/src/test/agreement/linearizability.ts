@@ -23,7 +23,7 @@ export interface Call {
 }
 
 /** At one moment of this period, each key may return to an earlier value. */
-interface Rollback {
+export interface Rollback {
   readonly fromMs: number;
   readonly toMs: number;
   /** After `"allGone"`, a returning replica may have any earlier write. */
@@ -32,6 +32,8 @@ interface Rollback {
   readonly returnMs?: number;
   /** Since when two rings have served. The calls from then until `toMs` have no common order. */
   readonly splitMs?: number;
+  /** Whether all values stay, and only `take` may withhold the earlier values. */
+  readonly keepsValues?: boolean;
 }
 
 interface State {
@@ -133,7 +135,8 @@ export function firstIllegalCall(
   history: readonly Call[],
   rollbacks: readonly Rollback[] = [],
 ): Call | undefined {
-  const extra = rollbacks.map(({ fromMs, toMs }): Call => {
+  const losses = rollbacks.filter(({ keepsValues }) => keepsValues !== true);
+  const extra = losses.map(({ fromMs, toMs }): Call => {
     return {
       key: "",
       process: "",

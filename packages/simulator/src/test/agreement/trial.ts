@@ -22,7 +22,7 @@ import type { Loss } from "./census.ts";
 import { Fleet } from "./fleet.ts";
 import type { Process } from "./fleet.ts";
 import { firstIllegalCall, secondTake } from "./linearizability.ts";
-import type { Call } from "./linearizability.ts";
+import type { Call, Rollback } from "./linearizability.ts";
 import { SecondRings } from "./second-rings.ts";
 import { hasLeasedKeys, NEW_RING_MS, newRingMsOf } from "./setup.ts";
 import type { Setup } from "./setup.ts";
@@ -453,9 +453,11 @@ export class AgreementTrial implements Trial, Workplace {
   #checkMap(): void {
     const { census, lapses } = this.#watched.get(MAP_GROUP) as Watched;
     const calls = this.calls.filter((call) => !isOfLock(call));
-    if (firstIllegalCall(calls) === undefined) return;
-    this.#checkOrder(MAP_GROUP, calls, census.losses);
-    if (firstIllegalCall(calls, this.#splits) !== undefined) lapses.push(census.losses);
+    const epochs = census.continuations.map((period) => ({ ...period, keepsValues: true }));
+    if (firstIllegalCall(calls, epochs) === undefined) return;
+    this.#checkOrder(MAP_GROUP, calls, [...census.losses, ...epochs]);
+    if (firstIllegalCall(calls, [...this.#splits, ...epochs]) !== undefined)
+      lapses.push(census.losses);
     const twice = secondTake(calls);
     if (twice !== undefined) this.#offend(`taken twice: ${JSON.stringify(twice)}`);
   }
@@ -465,7 +467,7 @@ export class AgreementTrial implements Trial, Workplace {
     return seconds.map(({ fromMs, toMs }) => ({ splitMs: fromMs, fromMs: toMs, toMs }));
   }
 
-  #checkOrder(ring: string, calls: readonly Call[], losses: readonly Loss[]): void {
+  #checkOrder(ring: string, calls: readonly Call[], losses: readonly Rollback[]): void {
     let illegal = firstIllegalCall(calls, losses);
     const seconds = this.#secondRings?.all ?? [];
     if (illegal !== undefined && seconds.length > 0) {
