@@ -2,7 +2,7 @@
  * A trial of topics: nodes publish, subscribe and close topics, and a history outside the cluster notes who got what.
  *
  * Its checkers are named in errors: `repeated`, `reordered`, `lost` (published after `ready`, and neither delivered nor reported),
- * `reported` (said to be lost, though a log has it, or more than was published), and `lineBytes` (see line-transfer.ts).
+ * `reported` (said to be lost, though a reachable log has it, or more than was published), and `lineBytes` (see line-transfer.ts).
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
@@ -34,6 +34,8 @@ interface Subscription {
   isClosed: boolean;
   readonly got: Set<number>;
   readonly missed: Map<string, number>;
+  /** The part of `missed` that was reported while the publisher seemed dead, as in a partition. */
+  readonly abandoned: Map<string, number>;
 }
 
 const TOPICS = ["all", "some", "few"];
@@ -57,7 +59,7 @@ class TopicHistory {
     const isKept = ({ id, publisher }: Message): boolean => {
       return living.has(publisher) || (hasWholeLog && open.some(({ got }) => got.has(id)));
     };
-    for (const { node, topic, firstId, got, missed } of open) {
+    for (const { node, topic, firstId, got, missed, abandoned } of open) {
       const lacking = this.messages.filter((one) => one.topic === topic && !got.has(one.id));
       for (const origin of new Set(lacking.map(({ publisher }) => publisher.name))) {
         const its = lacking.filter(({ publisher }) => publisher.name === origin);
@@ -66,7 +68,8 @@ class TopicHistory {
         const where = `of ${origin} on ${topic} at ${node.name}`;
         if (owed.length > reported) return `lost: ${owed.map(({ id }) => id).join(" ")} ${where}`;
         const mayBeGone = its.filter(({ publisher }) => !hasWholeLog || !living.has(publisher));
-        if (reported > mayBeGone.length) return `reported: ${reported} ${where}`;
+        const allowed = Math.min(its.length, mayBeGone.length + (abandoned.get(origin) ?? 0));
+        if (reported > allowed) return `reported: ${reported} ${where}`;
       }
     }
     return undefined;
@@ -165,7 +168,16 @@ async function act(
   const latest = new Map<HearsayNode, Map<string, number>>();
   const subscribe = (topic: string): void => {
     const [got, missed] = [new Set<number>(), new Map<string, number>()];
-    const one: Subscription = { node, topic, firstId: Infinity, isClosed: false, got, missed };
+    const abandoned = new Map<string, number>();
+    const one: Subscription = {
+      node,
+      topic,
+      firstId: Infinity,
+      isClosed: false,
+      got,
+      missed,
+      abandoned,
+    };
     const take = (id: number): void => {
       const { publisher } = history.messages[id] as Message;
       const last = latest.get(publisher) ?? new Map<string, number>();
@@ -187,6 +199,10 @@ async function act(
         onMissed: ({ origin, count }) => {
           missed.set(origin, (missed.get(origin) ?? 0) + count);
           tally.missed += count;
+          const isLive = node
+            .members()
+            .some(({ name, state }) => name === origin && state !== "dead");
+          if (!isLive) abandoned.set(origin, (abandoned.get(origin) ?? 0) + count);
         },
       },
     );
