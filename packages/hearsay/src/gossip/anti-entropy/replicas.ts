@@ -231,6 +231,10 @@ export class LostReplicas {
     return recent(this.stores.get(store), now).map(([name]) => name);
   }
 
+  isAbsent(store: string, name: string): boolean {
+    return this.absent.get(store)?.has(name) === true;
+  }
+
   /** The dead replicas that have not returned, even if the store has gained other replicas. */
   absentNames(store: string, now: Instant): string[] {
     return recent(this.absent.get(store), now).map(([name]) => name);

@@ -50,9 +50,12 @@ describe("the phases", () => {
 });
 
 describe("the requests of a root", () => {
-  test("a spare is asked only in the second try, unless all replicas are spares", () => {
+  test("a spare is asked only when the other replicas lack the contents", () => {
     const node = new ScriptedSearch([1, 2]).set({ spares: [2] }).begin();
-    expect([node.take(), nextTry(node).take()]).toEqual([["ask 1"], ["ask 2", "ask 1"]]);
+    expect([node.take(), nextTry(node).take()]).toEqual([["ask 1"], ["ask 1"]]);
+    expect(node.machine.avoids("map", 2 as PeerId)).toBe(true);
+    expect(node.answer(1, "searching").take()).toEqual(["ask 2"]);
+    expect(node.machine.avoids("map", 2 as PeerId)).toBe(false);
     expect(
       new ScriptedSearch([2])
         .set({ spares: [2] })

@@ -221,6 +221,14 @@ export class Searches {
     return state.comparison !== "none" || state.tries <= THOROUGH_EVERY;
   }
 
+  /** Whether a comparison with this peer would end the search with the copy of a spare. */
+  avoids(store: string, peer: PeerId): boolean {
+    const state = this.states.get(store);
+    if (state === undefined || !this.#parts.replicas.of(store).includes(peer)) return false;
+    const sources = this.#sourcesOf(state);
+    return !sources.includes(peer) && sources.some((source) => !lacksContents(state, source));
+  }
+
   /** Whether the search is copying a complete replica, and this peer is not among its sources. */
   copiesOtherThan(store: string, peer: PeerId): boolean {
     const state = this.states.get(store);
@@ -517,10 +525,13 @@ export class Searches {
     this.#conclude(state, search, context);
   }
 
-  /** A spare can be far behind a writer, so the first attempt prefers the replicas in use. */
-  #sourcesOf({ store, tries }: SearchState): readonly PeerId[] {
-    const { replicas } = this.#parts;
-    const used = tries === 1 ? replicas.used(store) : [];
+  /**
+   * A spare can be far behind a writer, so spares are asked only when all replicas in use have
+   * answered that they lack the contents. A new spare may copy any replica.
+   */
+  #sourcesOf({ store }: SearchState): readonly PeerId[] {
+    const { replicas, stores } = this.#parts;
+    const used = stores.find(store).store.isSpare === true ? [] : replicas.used(store);
     return used.length > 0 ? used : replicas.of(store);
   }
 

@@ -21,6 +21,24 @@ test("the few maps that have changed are repaired first", async () => {
   });
 });
 
+test("a thousand maps merge within two seconds after a partition", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const names = namesOf(1000);
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"]);
+    await Promise.all([a, b].flatMap((node) => names.map((name) => node.map(name).ready())));
+    cluster.partition(["a"], ["b"]);
+    await cluster.sleep("30s");
+    for (const name of names) await a.map(name).set("k", 1);
+    cluster.repair();
+    await cluster.until(() =>
+      b.members().some(({ name, state }) => name === "a" && state === "alive"),
+    );
+    await cluster.sleep("2s");
+    expect(names.filter((name) => !b.map(name).has("k")).length).toBe(0);
+  });
+});
+
 test("the error at the limit does not advise closing maps", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const node = cluster.createNode({ name: "a" });

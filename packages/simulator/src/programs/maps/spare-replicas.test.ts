@@ -35,24 +35,38 @@ describe("ready() of a map that has a spare", () => {
     return { a, spare, third: others.find((node) => node !== spare)! };
   }
 
-  test.each(["spare", "third"] as const)("waits for an import, on the %s node", (role) =>
-    scenario(async (cluster) => {
-      const nodes = await withSpare(cluster);
-      cluster.links.setLine(nodes.spare.name, 1_000_000);
-      for (let i = 0; i < 100; i++) await nodes.a.map("m").set(`k${i}`, "x".repeat(4000));
-      const map = nodes[role].map("m");
-      await map.ready();
-      expect(map.size).toBe(101);
-    }),
-  );
+  const OPENERS = [[["spare"]], [["third"]], [["spare", "third"]]] as const;
+  const FAULTS = {
+    "a slow spare": (cluster, spare) => cluster.links.setLine(spare, 1_000_000),
+    "a slow writer": (cluster) => cluster.links.setLine("a", 1_000_000),
+    "a paused writer": (cluster) => cluster.pause("a", "3s"),
+  } satisfies Record<string, (cluster: VirtualCluster, spare: string) => void>;
 
-  test.each(["spare", "third"] as const)("soon gives up on a hung writer, on the %s node", (role) =>
+  describe.each(Object.entries(FAULTS))("with %s", (_, fault) => {
+    test.each(OPENERS)("waits for an import on %j", (roles) =>
+      scenario(async (cluster) => {
+        const nodes = await withSpare(cluster);
+        const writes = Array.from({ length: 100 }, (_value, i) =>
+          nodes.a.map("m").set(`k${i}`, "x".repeat(4000)),
+        );
+        fault(cluster, nodes.spare.name);
+        const sizes = roles.map(async (role) => {
+          await nodes[role].map("m").ready();
+          return nodes[role].map("m").size;
+        });
+        expect(await Promise.all(sizes)).toEqual(roles.map(() => 101));
+        await Promise.all(writes);
+      }),
+    );
+  });
+
+  test.each(OPENERS)("uses the spare once the writer is declared dead, on %j", (roles) =>
     scenario(async (cluster) => {
       const nodes = await withSpare(cluster);
       cluster.pause("a");
       const beginMs = cluster.now();
-      expect(await read(nodes[role])).toBe(1);
-      expect(cluster.now() - beginMs).toBeLessThan(1500);
+      expect(await Promise.all(roles.map((role) => read(nodes[role])))).toEqual(roles.map(() => 1));
+      expect(cluster.now() - beginMs).toBeLessThan(10_000);
     }),
   );
 });

@@ -4,32 +4,37 @@
  * @see docs/protocols/replica-lifecycle.md#spare-replicas
  * @module
  */
-import { RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { Pull } from "./pull.ts";
 
 /** The polls begin at 1 ms, because most pulls take one round trip in a local network. */
 const LONGEST_POLL_MS = 16;
+/** One replica could itself be new, and lack the rows. */
+const SOURCES = 3;
 
 /**
- * Calls back when the store has the rows of a replica that a program uses. If that replica is gone
- * or silent, the spare is the best copy, as it would be for a search.
+ * Calls back when the store has the rows of the replicas that programs use. As in a search, a silent
+ * replica is awaited until it is declared dead.
  */
 export function catchUpSpare(host: NodeMapHost, name: string, done: () => void): void {
-  const [source] = host.usedReplicasOf(name);
   const store = host.store(name);
-  if (source === undefined || store === undefined) return done();
-  const pull = new Pull(host, name, source);
-  let [changes, progressAt] = [store.changes, host.now()];
+  const sources = host.usedReplicasOf(name).slice(0, SOURCES);
+  if (sources.length === 0 || store === undefined) return done();
+  const pulls = new Map(sources.map((source) => [source, new Pull(host, name, source)]));
+  // Until the store has caught up, the searches of other nodes must treat it as a spare.
+  host.declareIdle(name, true);
   const poll = (waitMs: number): void => {
-    if (host.store(name) !== store) return;
-    const now = host.now();
-    if (store.changes !== changes || store.transfer.isInFlight(now))
-      [changes, progressAt] = [store.changes, now];
-    if (now - progressAt >= RESPONSE_MS || !host.replicasOf(name).includes(source)) return done();
-    pull.advance(store);
-    if (pull.isDone) done();
-    else host.after(waitMs, () => poll(Math.min(2 * waitMs, LONGEST_POLL_MS)));
+    const isOpen = host.store(name) === store;
+    const listed = host.replicasOf(name);
+    for (const [source, pull] of pulls) {
+      if (isOpen && listed.includes(source) && !store.isReportedFull) pull.advance(store);
+      else pulls.delete(source);
+      if (pull.isDone) pulls.delete(source);
+    }
+    if (pulls.size > 0)
+      return void host.after(waitMs, () => poll(Math.min(2 * waitMs, LONGEST_POLL_MS)));
+    if (host.store(name)?.isSpare !== true) host.declareIdle(name, false);
+    if (isOpen) done();
   };
   poll(1);
 }
