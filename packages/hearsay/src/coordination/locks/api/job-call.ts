@@ -99,7 +99,7 @@ function stuckError(name: string, ms: number): HearsayError {
 }
 
 export function overdueError(name: string, stopWithinMs: number): HearsayError {
-  const message = `${name} has not returned ${stopWithinMs} ms after its signal was aborted, so another member can start it now. Make the function return when its signal aborts`;
+  const message = `${name} has not returned ${stopWithinMs} ms after its signal was aborted, so another member can have it now. When the signal aborts, make the function return, or release a lock from acquireLock`;
   return new HearsayError("ERR_TIMEOUT", message);
 }
 
