@@ -31,7 +31,7 @@ export function rankOf({ ring, cluster, self }: RingStep): number {
       .filter(isHealthy)
       .map((name) => ({ name, weight: 1 }));
     const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
-    return rank === -1 ? MAX_RANKS : rank;
+    return rank === -1 ? Math.min(all.length, MAX_RANKS) : rank;
   }
   const candidates = ring.replicated.members.filter(
     ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),

@@ -59,6 +59,8 @@ test("a degraded node ranks behind the healthy candidates", () => {
   expect([degraded("a"), degraded("abc"), degraded("bc").withoutState()].map(rankOf)).toEqual([
     2, 0, 0,
   ]);
+  // It yields to other candidates for one lease period for each rank.
+  expect(rankOf(degraded("a").withoutState())).toBe(2);
 });
 
 test.for([
