@@ -222,3 +222,10 @@ test("a new instance whose seeds are replaced during its wait finds the running 
   expect(plan).toContain("restart n1 n2 n4\nrun 1000ms\nclose n1 n2\nrun 1000ms\nreinstall n1 n2");
   expect(await runTrial(new AgreementTrial(setup, {}), plan)).not.toHaveProperty("error");
 });
+
+test("a restarted seed that has heard only of another ring starts no second ring", async () => {
+  const setup = startSetupOf(7_600_289, [3, 7]);
+  const plan = startPlanOf(setup);
+  expect(plan).toContain("restart n1\nrun 500ms\ncut n2 n3 -> n1");
+  expect(await runTrial(new AgreementTrial(setup, {}), plan)).not.toHaveProperty("error");
+});

@@ -70,6 +70,16 @@ test("a notice that was overtaken changes no hint", () => {
   expect(take(2, 2, "g")).toBeUndefined();
 });
 
+test("the voters of an announced ring are unmet only while the node has no member", () => {
+  const peers = new PeerTable();
+  const state = new ClusterState(peers);
+  state.onAnnouncement("b", new LedRing().announcement({ witnesses: ["b", "c"] }));
+  expect(state.unmetVoters).toEqual(["b", "c"]);
+  const peer = peers.intern("d", parseAddress("10.0.0.1:1"));
+  state.handle({ type: "peerUp", peer }, "d", 0 as Instant);
+  expect(state.unmetVoters).toEqual([]);
+});
+
 const ADDRESS = parseAddress("10.0.0.1:1");
 
 /** The capability tag of a node with `Messaging` and these other tenants. */

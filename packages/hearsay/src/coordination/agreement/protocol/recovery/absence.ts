@@ -177,14 +177,19 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const failed = cluster
     .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
     .filter((name) => !isUnlisted(step, election, name));
+  const unmet = cluster.instances.isExpected
+    ? []
+    : cluster.unmetVoters.filter((name) => name !== self);
   // A session ends before its peer is declared dead, so being live is not enough. Only a member
   // that does not take part in agreement counts as present without an answer.
   const cannotAnswer = (name: string): boolean =>
-    !cluster.isGone(name) && !cluster.participates(name);
+    !cluster.isGone(name) && !cluster.participates(name) && !unmet.includes(name);
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
   const live = [...cluster.live.keys()].filter((name) => !cluster.isExitedMember(name));
-  const others = [...live, ...failed].filter((name) => !isExemptFromCheck(step, election, name));
+  const others = [...live, ...failed, ...unmet].filter(
+    (name) => !isExemptFromCheck(step, election, name),
+  );
   const all = [self, ...others];
   if (all.every(isPresent)) return [];
   // A seed may have restarted among the missing members, which then count it for their side.
