@@ -3,7 +3,7 @@
  *
  *     bootstrap      tokens start at the clock, which is the history id
  *     steady state   each token adds 1, but tokens lag the clock by at most the allowed skew
- *     recovery       tokens jump to the clock
+ *     recovery       tokens jump to the clock, and so they do after a restart from disks
  *
  * A recovery cannot know the last tokens of the lost voters. Because of the lag, no lost leader's
  * clock has moved those tokens past the survivor's clock.
@@ -77,6 +77,6 @@ export function renewTokens(
   return token;
 }
 
-function clockToken({ ring, now }: RingStep): number {
+export function clockToken({ ring, now }: RingStep): number {
   return Math.floor(ring.wallOrigin + now) * DRAWS_PER_MS;
 }

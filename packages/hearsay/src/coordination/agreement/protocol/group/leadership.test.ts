@@ -225,3 +225,16 @@ test.for([
     expect(win(step, result, { b }).grantsAt).toBe(grantsAt);
   },
 );
+
+test.for([
+  [true, 100 * DRAWS_PER_MS],
+  [false, 0],
+] as const)(
+  "tokens jump to the clock only after a restart from disk: %s",
+  ([isRestored, floor]) => {
+    const step = new LedRing();
+    step.ring.floor = 0;
+    if (isRestored) Object.assign(step.ring, { run: 999, committed: undefined });
+    expect(win(step, { type: "elected" }, { b: {} }).floor).toBe(floor);
+  },
+);

@@ -7,7 +7,14 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { forgetReleases } from "../grants/deferred-releases.ts";
 import { indexChange, indexState } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
-import { inheritedTokenBound, lostTokenBound, renewTokens } from "../grants/token-clock.ts";
+import {
+  clockToken,
+  inheritedTokenBound,
+  lostTokenBound,
+  renewTokens,
+} from "../grants/token-clock.ts";
+import { raiseTokenFloor } from "../grants/token-floor.ts";
+import { isOnlyRestored } from "../recovery/kept-states.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
@@ -78,6 +85,9 @@ export function winElection(step: RingStep, election: Election, result: Election
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
   const inherited = { leasesEndAt: later(now, leasesMs) };
   const earliest = Math.max(now, orphanedWorkEndsAt(step, supporters)) as Instant;
+  // While all disks were offline, a rival ring may have granted tokens from the clock.
+  if ((result.type === "elected" || result.type === "resumed") && isOnlyRestored(ring))
+    raiseTokenFloor(ring, clockToken(step));
   if (result.type === "elected") {
     // A supporter that has abandoned another ring may still be stopping that ring's jobs and locks.
     const stateless = supporters.filter(([, { position }]) => position.historyId === 0);
