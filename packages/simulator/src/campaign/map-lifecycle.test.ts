@@ -59,7 +59,7 @@ const REPEATED_WRITE = 5_700_532;
 const QUEUED_CHANGES = 5_320_524;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
 const SPARE_TAKEN_OVER = [
-  5_100_293, 5_100_541, 5_330_315, 5_330_587, 5_100_803, 5_100_807, 5_100_832,
+  5_100_293, 5_100_541, 5_330_315, 5_330_587, 7_800_061, 5_100_803, 5_100_807, 5_100_832,
 ];
 /** With this seed, a new replica meets a closing replica that has missed the latest write. */
 const CLOSING_SOURCE = 5_310_356;

@@ -4,6 +4,7 @@
  * @see docs/protocols/replica-lifecycle.md#spare-replicas
  * @module
  */
+import { RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { Pull } from "./pull.ts";
 
@@ -13,21 +14,27 @@ const LONGEST_POLL_MS = 16;
 const SOURCES = 3;
 
 /**
- * Calls back when the store has the rows of the replicas that programs use. As in a search, a silent
- * replica is awaited until it is declared dead.
+ * Calls back when the store has the rows of the other replicas. As in a search, a silent replica that
+ * a program uses is awaited until it is declared dead. Other spares are asked too, because a program
+ * may have just taken one over, but a silent spare gets only a second.
  */
 export function catchUpSpare(host: NodeMapHost, name: string, done: () => void): void {
   const store = host.store(name);
-  const sources = host.usedReplicasOf(name).slice(0, SOURCES);
+  const sources = [...new Set([...host.usedReplicasOf(name), ...host.replicasOf(name)])].slice(
+    0,
+    SOURCES,
+  );
   if (sources.length === 0 || store === undefined) return done();
   const pulls = new Map(sources.map((source) => [source, new Pull(host, name, source)]));
   // Until the store has caught up, the searches of other nodes must treat it as a spare.
   host.declareIdle(name, true);
+  const beganAt = host.now();
   const poll = (waitMs: number): void => {
     const isOpen = host.store(name) === store;
-    const listed = host.replicasOf(name);
+    const isEarly = host.now() - beganAt < RESPONSE_MS;
+    const awaited = isEarly ? host.replicasOf(name) : host.usedReplicasOf(name);
     for (const [source, pull] of pulls) {
-      if (isOpen && listed.includes(source) && !store.isReportedFull) pull.advance(store);
+      if (isOpen && awaited.includes(source) && !store.isReportedFull) pull.advance(store);
       else pulls.delete(source);
       if (pull.isDone) pulls.delete(source);
     }
