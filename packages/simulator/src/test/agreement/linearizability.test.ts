@@ -123,6 +123,20 @@ test("a continued ring may withhold an earlier value, but loses nothing", () => 
   expect([isLegal(["take", 0, 0, 4, 5]), isLegal(["latest", 0, 0, 4, 5])]).toEqual([true, false]);
 });
 
+test("after the loss of a majority, a lease can still show the old value, but not for long", () => {
+  const loss = { cause: "majorityLost", fromMs: 3, toMs: 3 };
+  const isLegal = (readMs: number) =>
+    !firstIllegalCall(
+      history(
+        ["update", 7, 0, 1, 2],
+        ["latest", 0, 7, readMs, readMs],
+        ["latest", 0, 0, 9000, 9001],
+      ),
+      [loss],
+    );
+  expect([isLegal(500), isLegal(8000)]).toEqual([true, false]);
+});
+
 test("a value that is taken twice is found", () => {
   expect(secondTake(history(["take", 0, 7, 0, 1], ["take", 0, 7, 2, 3]))?.calledMs).toBe(2);
   expect(secondTake(history(["take", 0, 0, 0, 1], ["take", 0, 0, 2, 3]))).toBeUndefined();

@@ -136,19 +136,9 @@ export function firstIllegalCall(
   rollbacks: readonly Rollback[] = [],
 ): Call | undefined {
   const losses = rollbacks.filter(({ keepsValues }) => keepsValues !== true);
-  const extra = losses.map(({ fromMs, toMs }): Call => {
-    return {
-      key: "",
-      process: "",
-      f: "rollback",
-      value: 0,
-      seen: null,
-      calledMs: fromMs,
-      returnedMs: toMs,
-    };
-  });
   for (const key of new Set(history.map((call) => call.key))) {
     const own = history.filter((call) => call.key === key);
+    const extra = losses.map((loss) => stepOf(loss, own));
     const steps = [...own.flatMap((call) => orderedPart(call, rollbacks)), ...extra].toSorted(
       (a, b) => a.calledMs - b.calledMs,
     );
@@ -156,6 +146,28 @@ export function firstIllegalCall(
     if (stuck !== undefined) return stuck;
   }
   return undefined;
+}
+
+/** A survivor of a lost majority reads the old value while its lease lasts, but commits nothing. */
+function stepOf({ cause, fromMs, toMs }: Rollback, calls: readonly Call[]): Call {
+  const commitsMs = calls.flatMap(({ f, returnedMs }) =>
+    f !== "latest" && returnedMs !== null && returnedMs > toMs ? returnedMs : [],
+  );
+  const leaseEndMs = Math.min(toMs + LEASES_END_MS, ...commitsMs);
+  const reads = calls.filter(
+    ({ f, returnedMs }) => f === "latest" && (returnedMs ?? Infinity) < leaseEndMs,
+  );
+  const readsMs = cause === "majorityLost" ? reads.map(({ returnedMs }) => returnedMs ?? 0) : [];
+  const returnedMs = Math.max(toMs, ...readsMs);
+  return {
+    key: "",
+    process: "",
+    f: "rollback",
+    value: 0,
+    seen: null,
+    calledMs: fromMs,
+    returnedMs,
+  };
 }
 
 /** A call within a split is left out, and one that reaches into it may or may not have an effect. */

@@ -348,8 +348,11 @@ export class AgreementTrial implements Trial, Workplace {
       throw new Error(`a new ring acts beside ${retiredAddresses.length} silent addresses`);
     }
     for (const process of this.fleet.staying) {
-      // A message shortens a long list.
-      if (retiredAddresses.some((one) => this.#halted.get(process)?.includes(one))) continue;
+      // A report shortens a long list, which may have included instances that have returned since.
+      const reports = this.#halted.get(process);
+      const shown = process.node.rings().map(({ halt }) => halt?.words);
+      const said = reports === undefined ? "" : [reports, ...shown].join();
+      if (retiredAddresses.some((one) => said.includes(one))) continue;
       throw new Error(`${process.name} reports no halt that names a silent address`);
     }
     this.#count("outnumbered");
