@@ -55,6 +55,8 @@ const EARLY_EXPIRY = 199;
 const JOINT_IMPORT = 498;
 /** With this seed, a deletion is in flight while its key is written again with a corrected clock. */
 const REPEATED_WRITE = 5_700_532;
+/** With this seed, rounding leaves a killed process a timer that is due in 2e-12 ms. */
+const ROUNDED_TIMER = 7_900_462;
 /** With this seed, a summary reaches a full line between two changes. */
 const QUEUED_CHANGES = 5_320_524;
 /** With these seeds, a node that keeps a spare opens the map while a write is in flight. */
@@ -76,6 +78,7 @@ test.each(
     EARLY_EXPIRY,
     JOINT_IMPORT,
     REPEATED_WRITE,
+    ROUNDED_TIMER,
     QUEUED_CHANGES,
     ...SPARE_TAKEN_OVER,
     CLOSING_SOURCE,

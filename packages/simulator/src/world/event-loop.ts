@@ -228,7 +228,9 @@ export class EventLoop implements Clock {
    */
   #wakeAfterEnd(at: Instant, callback: () => void): () => void {
     const timer = cancellable(() => this.#call(callback));
-    this.#around.timeline.after(Math.max(0, at - this.now()), timer);
+    const leftMs = at - this.now();
+    // A rest from floating-point rounding would not advance the time, and the timer would repeat.
+    this.#around.timeline.after(leftMs > 0 ? Math.max(leftMs, 0.001) : 0, timer);
     return timer.cancel;
   }
 
