@@ -54,6 +54,7 @@ test.each([
 test.for([
   ["two rings meet, and the commit of one was missed", 6_410_174],
   ["the only member with a job's tags is degraded", 7_400_049],
+  ["two restarted nodes have heard only of another ring", 8_200_775],
 ] as const)("a history passes in which %s", async ([, seed]) => {
   const setup = usageSetupOf(seed, [3, 7]);
   const report = await runTrial(new AgreementTrial(setup, {}), usagePlanOf(setup));

@@ -70,14 +70,16 @@ test("a notice that was overtaken changes no hint", () => {
   expect(take(2, 2, "g")).toBeUndefined();
 });
 
-test("the voters of an announced ring are unmet only while the node has no member", () => {
+test("the voters of an announced ring are unmet until one of them is a member", () => {
   const peers = new PeerTable();
   const state = new ClusterState(peers);
   state.onAnnouncement("b", new LedRing().announcement({ witnesses: ["b", "c"] }));
-  expect(state.unmetVoters).toEqual(["b", "c"]);
-  const peer = peers.intern("d", parseAddress("10.0.0.1:1"));
-  state.handle({ type: "peerUp", peer }, "d", 0 as Instant);
-  expect(state.unmetVoters).toEqual([]);
+  const unmetAfter = (name: string) => {
+    const peer = peers.intern(name, parseAddress("10.0.0.1:1"));
+    state.handle({ type: "peerUp", peer }, name, 0 as Instant);
+    return state.unmetVoters("a");
+  };
+  expect([unmetAfter("d"), unmetAfter("c")]).toEqual([["b", "c"], []]);
 });
 
 const ADDRESS = parseAddress("10.0.0.1:1");

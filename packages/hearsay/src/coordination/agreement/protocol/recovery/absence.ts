@@ -177,9 +177,7 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const failed = cluster
     .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
     .filter((name) => !isUnlisted(step, election, name));
-  const unmet = cluster.instances.isExpected
-    ? []
-    : cluster.unmetVoters.filter((name) => name !== self);
+  const unmet = cluster.instances.isExpected ? [] : cluster.unmetVoters(self);
   // A session ends before its peer is declared dead, so being live is not enough. Only a member
   // that does not take part in agreement counts as present without an answer.
   const cannotAnswer = (name: string): boolean =>
