@@ -438,7 +438,9 @@ export class AgreementTrial implements Trial, Workplace {
     // Two views may be in force, and a halt names the members of one.
     for (let round = 0; round < 3 && halts().length > 0; round++) {
       for (const { process, missing } of halts()) {
-        for (const name of missing.filter((one) => !removed.has(one))) {
+        // A halt can name a voter whose answer is in flight, and `forceLeave` refuses a live member.
+        const isDown = (one: string): boolean => process.node.member(one)?.state !== "alive";
+        for (const name of missing.filter((one) => !removed.has(one) && isDown(one))) {
           removed.add(name);
           await process.node.forceLeave(name);
         }
