@@ -37,10 +37,17 @@ export function runsOf(dot: Dot, other?: Dot): DotRuns {
   return [[dot.replica, last - first < 2 ? [first, last] : [first, first, last, last]]];
 }
 
+/**
+ * The first character of a _pinned_ name. Such a name stands for no writer, but for a fact that must
+ * outlast any number of writers.
+ */
+export const PINNED = "~";
+
 /** A set of writes, each identified by its replica and sequence number, stored as ranges. */
 export class DotSet {
   readonly #lists = new Map<string, RunList>();
   #runCount = 0;
+  #pinned = 0;
   /** The last replica in the iteration order of `#lists`, if it is known. */
   #last: string | undefined;
 
@@ -61,6 +68,11 @@ export class DotSet {
   /** The number of replicas that have a dot in the set. */
   get replicas(): number {
     return this.#lists.size;
+  }
+
+  /** @internal The number of replicas whose names are not pinned. */
+  get writers(): number {
+    return this.#lists.size - this.#pinned;
   }
 
   /** The number of ranges that the set consists of. */
@@ -158,10 +170,12 @@ export class DotSet {
 
   /**
    * Returns the set as plain data, with replicas in the order of `renew`, so that the most recent
-   * writer is last.
+   * writer is last. Pinned names follow the writers.
    */
   inOrder(): DotRuns {
-    return [...this.#lists].map(([replica, { runs }]) => [replica, [...runs]] as const);
+    const all = [...this.#lists].map(([replica, { runs }]) => [replica, [...runs]] as const);
+    if (this.#pinned === 0) return all;
+    return all.sort(([a], [b]) => Number(isPinned(a)) - Number(isPinned(b)));
   }
 
   /** Marks a replica as the most recent writer. */
@@ -176,16 +190,25 @@ export class DotSet {
   /** Drops all dots of a replica. */
   drop(replica: string): void {
     this.#runCount -= this.#lists.get(replica)?.count ?? 0;
-    this.#lists.delete(replica);
+    if (this.#lists.delete(replica) && isPinned(replica)) this.#pinned--;
   }
 
-  /** Drops the least recently renewed replicas, except `kept`, until at most `max` remain. */
-  dropOldest(max: number, kept: string): void {
+  /**
+   * Drops the least recently renewed replicas, except `kept`, until at most `max` remain. Pinned
+   * names are dropped last, and the replicas in `first` are dropped first.
+   */
+  dropOldest(max: number, kept: string, first: DotRuns = []): void {
     if (this.#lists.size <= max) return;
-    for (const replica of this.#lists.keys()) {
-      if (this.#lists.size <= max) return;
-      if (replica !== kept) this.drop(replica);
-    }
+    const drop = (replicas: Iterable<string>, arePinned: boolean): void => {
+      for (const replica of replicas) {
+        if (this.#lists.size <= max) return;
+        if (replica !== kept && isPinned(replica) === arePinned) this.drop(replica);
+      }
+    };
+    const older = first.map(([replica]) => replica);
+    drop(older, false);
+    drop(this.#lists.keys(), false);
+    drop(this.#lists.keys(), true);
   }
 
   /**
@@ -222,9 +245,14 @@ export class DotSet {
   #put(replica: string, runs: readonly number[]): void {
     const known = this.#lists.get(replica);
     if (known === undefined) this.#last = replica;
+    if (known === undefined && isPinned(replica)) this.#pinned++;
     this.#runCount += runs.length / 2 - (known?.count ?? 0);
     this.#lists.set(replica, new RunList(runs));
   }
+}
+
+function isPinned(replica: string): boolean {
+  return replica.startsWith(PINNED);
 }
 
 function isDot(dot: Dot, replica: string, number: number): boolean {

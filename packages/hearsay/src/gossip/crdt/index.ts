@@ -18,7 +18,7 @@ export type {
 export { NO_DELTA } from "./delta-crdt.ts";
 export { MERGE_ROOM } from "./delta-store.ts";
 export type { CrdtOptions, RowsOutcome } from "./delta-store.ts";
-export { DotSet } from "./dots.ts";
+export { DotSet, PINNED } from "./dots.ts";
 export type { Dot, DotRuns } from "./dots.ts";
 export { GSet } from "./g-set.ts";
 export { HYBRID_CLOCK_OPTIONS, HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";

@@ -9,7 +9,8 @@
  * Writes from other nodes have a higher limit because they are already acknowledged, so two nodes
  * that fill a map concurrently still converge. Tombstones never block writes below the limit: they
  * are garbage-collected early instead. For each map beyond `freeMaps`, the map's fixed overhead
- * counts like a value, so the budget also limits the number of maps.
+ * counts like a value, so the budget also limits the number of maps. The records of seen writes get
+ * a further eighth of `maxBytes`.
  * @module
  */
 import { MERGE_ROOM } from "../../crdt/index.ts";
@@ -73,6 +74,8 @@ export class MapMemory {
    * @internal
    */
   keptExpiries = 0;
+  /** The number of writers in the records of seen writes. @internal */
+  writers = 0;
   /** The bytes that other nodes on the same heap use of the same limit. @internal */
   otherNodes = 0;
   /** The number of open maps. */
@@ -132,7 +135,17 @@ const DELETIONS_TAKEN = 1 / 2;
  */
 const EXPIRIES_KEPT = DELETIONS_KEPT / 2;
 
-const PARTS = ["values", "deletions", "loaded", "keptExpiries", "maps"] as const;
+/** The fraction of `maxBytes` that the records of seen writes may use in addition to the rows. */
+const WRITERS_KEPT = 1 / 8;
+/** The size of one writer in a record of seen writes. */
+const WRITER_BYTES = 320;
+/**
+ * A map remembers at least this many of its last writers, however many maps share `maxBytes`. A
+ * deleted key of a forgotten writer can return with a replica that was away for `forgetAfterMs`.
+ */
+export const MIN_WRITERS = 16;
+
+const PARTS = ["values", "deletions", "loaded", "keptExpiries", "writers", "maps"] as const;
 
 export class MapBudget {
   /** The bytes that the last refused row of another node needed, or 0 if there is no such row. */
@@ -144,6 +157,8 @@ export class MapBudget {
   cacheBytes: number | undefined = undefined;
   /** @internal */
   isSpare = false;
+  /** The number of writers that the map remembers. @internal */
+  writers = 0;
   readonly #weights: RowWeights;
   readonly #own = new MapMemory();
   readonly #program: Account;
@@ -231,6 +246,26 @@ export class MapBudget {
       this.#own.keptExpiries < EXPIRIES_KEPT * (this.cacheBytes ?? Infinity) &&
       this.#accounts.every(hasCapacity)
     );
+  }
+
+  /**
+   * Returns how many of `count` writers the map may remember, and accounts for them. A map gets
+   * whatever the other maps leave, and at least an equal share.
+   * @internal
+   */
+  keepWriters(count: number): number {
+    const { limit, memory } = this.#accounts[0];
+    const all = (WRITERS_KEPT * limit) / WRITER_BYTES;
+    const left = all - (memory.writers - this.#own.writers);
+    this.holdWriters(Math.min(count, Math.floor(Math.max(MIN_WRITERS, left, all / memory.maps))));
+    return this.writers;
+  }
+
+  /** Sets the number of writers that the map remembers. @internal */
+  holdWriters(count: number): void {
+    this.#node.writers += count - this.#own.writers;
+    this.#own.writers = count;
+    this.writers = count;
   }
 
   /**

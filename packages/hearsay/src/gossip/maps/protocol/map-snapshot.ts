@@ -88,7 +88,9 @@ function* rowsOf({ map }: MapStore): Iterable<Row<unknown>> {
  */
 function seenBy({ map, budget, forgetting }: MapStore): Parameters<typeof basePieces>[1] {
   const inherited = budget.cacheBytes === undefined ? 0 : stampOf(forgetting.earlyHorizonMs - 1);
-  return { context: map.context(), floor: Math.max(map.forgottenOrder, Math.floor(inherited)) };
+  // This form of the context lists the oldest writer first, which a full record drops first.
+  const context = map.seenWithin(Infinity);
+  return { context, floor: Math.max(map.forgottenOrder, Math.floor(inherited)) };
 }
 
 function formOf({ kind, map }: MapStore, crc32: Crc32 | undefined): SnapshotForm<unknown> {

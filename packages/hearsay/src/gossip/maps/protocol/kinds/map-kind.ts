@@ -65,6 +65,8 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
    * replica has for these writes.
    */
   noteSeen(context: DotRuns): void;
+  /** @internal Marks the writer of a replaced or deleted row as recent. */
+  renewWriter(row: Row<V>): void;
   /** Whether this replica has seen a write. */
   hasSeen(replica: string, number: number): boolean;
   /**

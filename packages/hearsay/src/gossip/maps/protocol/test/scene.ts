@@ -9,6 +9,7 @@ import { Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
 import { LAST_WRITER } from "../kinds/last-writer.ts";
 import type { MapKind } from "../kinds/map-kind.ts";
+import type { MapMemory } from "../map-budget.ts";
 import type { MapMutation, MapWrite } from "../map-events.ts";
 import { MapStore } from "../map-store.ts";
 import type { MapStoreConfig } from "../map-store.ts";
@@ -38,6 +39,11 @@ export interface Node {
   readonly time?: ClusterTime;
 }
 
+export interface Heap {
+  readonly maxBytes: number;
+  readonly memory: MapMemory;
+}
+
 export class Scene {
   readonly #kind: MapKind;
   readonly #maxBytes: number;
@@ -61,12 +67,13 @@ export class Scene {
     return { ...turn, now: this.now as Instant, time, notify };
   }
 
-  /** A node, which forgets deletions after a day. */
-  node(name: string, limits: Partial<CrdtLimits> = {}, searches = false): Node {
+  /** A node, which forgets deletions after a day. Nodes with the same `heap` share its limit. */
+  node(name: string, limits: Partial<CrdtLimits> = {}, searches = false, heap?: Heap): Node {
     // Small enough that a message has room for what was seen besides.
     const own = { maxValueBytes: 8000, ...limits };
     const options = { ...STORE_CONFIG, replica: name, limits: own };
-    const store = new MapStore("map", this.#kind, { ...options, searches });
+    const all = { ...options, searches, maxBytes: heap?.maxBytes };
+    const store = new MapStore("map", this.#kind, all, name, heap?.memory);
     const time = new ClusterTime(options.maxDriftMs, () => new Set(store.holders));
     return { store, comparison: new RowComparison(name, store), offMs: 0, time };
   }
