@@ -5,6 +5,7 @@
  * @module
  */
 import { RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { Pull } from "./pull.ts";
 
@@ -13,26 +14,35 @@ const LONGEST_POLL_MS = 16;
 /** One replica could itself be new, and lack the rows. */
 const SOURCES = 3;
 
+interface Round {
+  /** The pulls that have not ended, by their source. */
+  readonly pulls: Map<string, Pull>;
+  /** The replicas that a program used when the round began. */
+  readonly writers: readonly string[];
+  /** The start of the round, or the last time at which rows were arriving. */
+  readonly activeAt: Instant;
+}
+
 /**
  * Calls back when the store has the rows of the other replicas. As in a search, a silent replica that
  * a program uses is awaited until it is declared dead. Other spares are asked too, because a program
- * may have just taken one over, but a silent spare gets only a second.
+ * may have just taken one over, but a silent spare gets only a second. If a writer leaves or closes
+ * the map before it has answered, its rows are with a successor, so the replicas are asked again.
  */
 export function catchUpSpare(host: NodeMapHost, name: string, done: () => void): void {
   const store = host.store(name);
-  const sources = [...new Set([...host.usedReplicasOf(name), ...host.replicasOf(name)])].slice(
-    0,
-    SOURCES,
-  );
-  if (sources.length === 0 || store === undefined) return done();
-  const pulls = new Map(sources.map((source) => [source, new Pull(host, name, source)]));
+  if (store === undefined || host.replicasOf(name).length === 0) return done();
+  let { pulls, writers, activeAt } = ask(host, name);
   // Until the store has caught up, the searches of other nodes must treat it as a spare.
   host.declareIdle(name, true);
-  const beganAt = host.now();
   const poll = (waitMs: number): void => {
     const isOpen = host.store(name) === store;
-    const isEarly = host.now() - beganAt < RESPONSE_MS;
-    const awaited = isEarly ? host.replicasOf(name) : host.usedReplicasOf(name);
+    const used = host.usedReplicasOf(name);
+    if (writers.some((writer) => pulls.has(writer) && !used.includes(writer)))
+      ({ pulls, writers, activeAt } = ask(host, name));
+    const now = host.now();
+    if (store.transfer.mayGoOn(now)) activeAt = now;
+    const awaited = now - activeAt < RESPONSE_MS ? host.replicasOf(name) : used;
     for (const [source, pull] of pulls) {
       if (isOpen && awaited.includes(source) && !store.isReportedFull) pull.advance(store);
       else pulls.delete(source);
@@ -44,4 +54,11 @@ export function catchUpSpare(host: NodeMapHost, name: string, done: () => void):
     if (isOpen) done();
   };
   poll(1);
+}
+
+function ask(host: NodeMapHost, name: string): Round {
+  const writers = host.usedReplicasOf(name);
+  const sources = [...new Set([...writers, ...host.replicasOf(name)])].slice(0, SOURCES);
+  const pulls = new Map(sources.map((source) => [source, new Pull(host, name, source)]));
+  return { pulls, writers, activeAt: host.now() };
 }
