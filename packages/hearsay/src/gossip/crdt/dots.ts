@@ -196,6 +196,7 @@ export class DotSet {
   /**
    * Drops the least recently renewed replicas, except `kept`, until at most `max` remain. Pinned
    * names are dropped last, and the replicas in `first` are dropped first.
+   * @internal
    */
   dropOldest(max: number, kept: string, first: DotRuns = []): void {
     if (this.#lists.size <= max) return;
