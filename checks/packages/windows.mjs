@@ -2,11 +2,10 @@
  * Installs the tarballs in a new project, and runs `windows-scenarios.mjs` there with the Windows
  * build of Node.js under Wine.
  *
- * It needs a build, Wine, and the path of `node.exe` in `WINDOWS_NODE`. `.ci/run --nightly windows`
- * installs both programs and runs this check. The tarballs are built on Linux, because the compiler
- * and the bundler do not run under Wine 8.
- *
- * Node.js 26 does not start under Wine 8.0, the version of Debian 12: V8 fails to reserve memory.
+ * It needs a build, Wine 10 or later, and the path of `node.exe` in `WINDOWS_NODE`. If the system
+ * has no such Wine, `WINE_ROOT` names a folder with a Debian installation that has it, and
+ * bubblewrap runs Wine from there. `.ci/run --nightly windows` installs all of these and runs this
+ * check. The tarballs are built on Linux.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -49,6 +48,24 @@ const env = {
 };
 
 /**
+ * Runs a program of Wine: from `WINE_ROOT` if that is set, and otherwise from the system.
+ * @param {string} program
+ * @param {string[]} args
+ * @param {import("node:child_process").SpawnSyncOptions} [options]
+ */
+function run(program, args, options) {
+  const debian = process.env["WINE_ROOT"];
+  if (debian) {
+    // Only the programs and their libraries are replaced, so that the project keeps its path.
+    const replace = (/** @type {string} */ path) => ["--ro-bind", join(debian, path), path];
+    const mounts = ["--dev-bind", "/", "/", ...replace("/usr"), ...replace("/etc/alternatives")];
+    args = [...mounts, program, ...args];
+    program = "bwrap";
+  }
+  return spawnSync(program, args, { env, timeout: TIMEOUT_MS, ...options });
+}
+
+/**
  * Asserts that a Windows program exits with status 0.
  * @param {string} claim
  * @param {string[]} args
@@ -57,12 +74,7 @@ function succeeds(claim, ...args) {
   // Under Wine, Node.js can write to a file, but not to a Linux pipe.
   const path = join(work, "output");
   const file = openSync(path, "w");
-  const { status, error } = spawnSync("wine", args, {
-    cwd: project,
-    env,
-    stdio: ["ignore", file, file],
-    timeout: TIMEOUT_MS,
-  });
+  const { status, error } = run("wine", args, { cwd: project, stdio: ["ignore", file, file] });
   closeSync(file);
   assertions.that(
     status === 0,
@@ -80,15 +92,13 @@ try {
   writeFileSync(join(project, "readme.json"), JSON.stringify(blocks));
   writeFileSync(join(project, "package.json"), "{}");
 
-  // Node.js refuses to start on Wine's default version of Windows.
-  succeeds("Wine imitates Windows 10", "winecfg", "-v", "win10");
   const scenarios = join(root, "checks", "packages", "windows-scenarios.mjs");
   succeeds("the README's commands work in cmd", node, scenarios, "readme");
   succeeds("the demo runs to its end", node, scenarios, "demo");
   succeeds("a job and its data survive a crash", node, scenarios, "failover");
 } finally {
   // Only the processes of this check's WINEPREFIX are stopped.
-  for (const flag of ["--kill", "--wait"]) spawnSync("wineserver", [flag], { env });
+  for (const flag of ["--kill", "--wait"]) run("wineserver", [flag]);
   rmSync(work, { recursive: true, force: true });
 }
 assertions.conclude("windows");
