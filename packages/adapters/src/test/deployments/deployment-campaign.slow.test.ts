@@ -85,6 +85,9 @@ test.each([576_280_028, 576_280_110])(
   (seed) => expectToPass("with a database", seed),
 );
 
+test("an instance that has started during an outage is found soon after it", () =>
+  expectToPass("with a database", 176_790_398));
+
 test.each(DATABASE_FAULTS)(
   "episodes of %s fail or delay writes, and nothing else does",
   async (kind) => {

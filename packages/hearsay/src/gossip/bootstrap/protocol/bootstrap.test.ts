@@ -187,6 +187,16 @@ describe("lookups", () => {
     expect(node.askedAt(29_000)).toEqual([29_000, 29_500, 30_000, 35_000, 40_000]);
   });
 
+  test("of a ready node repeat twice a second until a registry has its entry", () => {
+    const node = new ScriptedBootstrap({ list: "fails" }, REGISTRY).until(100);
+    node
+      .input({ type: "joinedByHand" })
+      .until(40_200)
+      .set({ list: [0] })
+      .until(46_000);
+    expect(node.askedAt(39_500)).toEqual([39_500, 40_000, 40_500, 45_500]);
+  });
+
   test.each([
     [24, 5000],
     [100, 20_000],

@@ -327,7 +327,9 @@ export class Bootstrap {
 
   #pauseMs(members: readonly KnownMember[], now: Instant): number {
     const isStarting = this.#phase === "forming" && now < this.#startedAt + STARTING_MS;
-    return isStarting ? ASK_MS.starting : steadyMs(members);
+    // Until a registry lists this node, a new instance would take itself for the first.
+    const isUnregistered = this.#options.isRegistry && this.#answers === 0;
+    return isStarting || isUnregistered ? ASK_MS.starting : steadyMs(members);
   }
 
   #onJoinEnded(
