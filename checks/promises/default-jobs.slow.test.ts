@@ -30,7 +30,9 @@ test.each(seeds(1, 10).flatMap((seed) => [1, 2, 3].map((size) => ({ seed, size }
     let [lastToken, stoppedAt] = [0, Infinity];
 
     const program = async (node: HearsayNode): Promise<void> => {
-      node.on("trouble", () => {});
+      node.on("trouble", ({ error }) => {
+        if (error.code === "ERR_MEMORY_LOST") faults.push(`${node.name}: ${error.message}`);
+      });
       node.single("job", async ({ signal, token }: SingleRun) => {
         const gapMs = cluster.now() - stoppedAt;
         if (runners.size > 0) faults.push(`${node.name} starts beside ${[...runners].join()}`);
@@ -67,5 +69,35 @@ test.each(seeds(1, 10).flatMap((seed) => [1, 2, 3].map((size) => ({ seed, size }
     });
     expect(faults).toEqual([]);
     expect(new Set(ticks.slice(0, -1))).toEqual(new Set([1]));
+  },
+);
+
+test.each(["close", "kill"] as const)(
+  "a new ring waits for the ring of 0.8, and inherits its ticks or reports their loss: %s",
+  async (end) => {
+    const cluster = new VirtualCluster({
+      seed: 1,
+      makeNode: (options, ports) =>
+        options.name?.startsWith("old") === true ? makeOld(options, ports) : undefined,
+    });
+    onTestFinished(() => cluster.close());
+    const troubles = new Map<string, string>();
+    await cluster.run(async () => {
+      const [old, ...others] = await cluster.form(["old", "a", "b"]);
+      expect(await old!.ring("cron").once("report")).toBe(true);
+      for (const node of others) {
+        node.on("trouble", ({ error }) => troubles.set(error.code, error.message));
+        node
+          .ring("cron")
+          .once("waiting")
+          .catch(() => {});
+      }
+      await cluster.sleep("20s");
+      expect(troubles.get("ERR_HALTED")).toMatch(/opened the ring earlier with the policy all/u);
+      await (end === "close" ? old!.close() : cluster.kill("old"));
+      await cluster.sleep("30s");
+      expect(await others[0]!.ring("cron").once("report")).toBe(end === "kill");
+      expect(troubles.has("ERR_MEMORY_LOST")).toBe(end === "kill");
+    });
   },
 );

@@ -15,6 +15,7 @@ import type { QuorumRule } from "../quorums.ts";
 import type { ListObstacle, RingState } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { votersOf } from "../consensus/vote-count.ts";
+import { otherPolicyOf } from "./tick-memory.ts";
 
 /** The reason why a node may not act, with a remedy. */
 export interface Halt extends Refused<SideRefusal | "notReady"> {
@@ -128,6 +129,13 @@ export function haltOf(
         ? `the ring's latest state is on the disk of ${keeper}, so this node waits for ${listed(awaited)}`
         : `the ring may still be active on ${listed(awaited)}, which this node does not see`;
     return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
+  }
+  const policy = otherPolicyOf(ring);
+  if (policy !== undefined) {
+    const words = `other members have opened the ring earlier with ${policy === "arbiter" ? "a database or an arbiter" : `the policy ${policy}`}, and do its work until they close`;
+    const cure =
+      "Finish the deployment that changes the policy, or set the same policy on all nodes";
+    return { why: "notAgreed", words, cure, missing };
   }
   const seen = replicated?.members.filter(isHere).length ?? 0;
   if (typeof rule === "number" && seen < rule) {

@@ -17,7 +17,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Grant, ReplicatedState } from "../replicated-state.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
-import type { Election, InheritedTicks, RingStep } from "../ring-state.ts";
+import type { Election, InheritedTicks, RingState, RingStep } from "../ring-state.ts";
 import type { RingAnnouncement, RingStatus } from "../wire.ts";
 import { raiseTokenFloor } from "./token-floor.ts";
 
@@ -108,6 +108,19 @@ export function noteExistingRing(step: RingStep, rule: string): void {
   if (replicated === undefined) noteOtherPolicy(step, rule);
   const isForeign = rule !== String(ring.rule);
   if (replicated === undefined && (isForeign || memory.heldUnder === "")) memory.heldUnder = rule;
+}
+
+/**
+ * Returns the policy of a ring with this name that has not passed its ticks to this node, if that
+ * policy differs from this node's.
+ */
+export function otherPolicyOf({
+  replicated,
+  memory,
+  rule,
+}: Readonly<RingState>): string | undefined {
+  const isOther = memory.heldUnder !== "" && memory.heldUnder !== String(rule);
+  return replicated === undefined && isOther ? memory.heldUnder : undefined;
 }
 
 /**

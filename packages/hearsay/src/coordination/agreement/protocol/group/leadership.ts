@@ -6,7 +6,7 @@ import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/inde
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { forgetReleases } from "../grants/deferred-releases.ts";
 import { indexChange, indexState } from "../grants/grant-index.ts";
-import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
+import { inheritAnswers, limitMemory, otherPolicyOf, ticksOf } from "../grants/tick-memory.ts";
 import {
   clockToken,
   inheritedTokenBound,
@@ -140,6 +140,9 @@ export function winElection(step: RingStep, election: Election, result: Election
     step.notify({ type: "ringMemoryLost", ...loss });
     forgetSighting(ring);
     limitMemory(step, now);
+  } else if (otherPolicyOf(ring) !== undefined) {
+    // Only the last member of that ring could have passed its ticks on, and that member has crashed.
+    step.notify({ type: "ringMemoryLost", cause: "restarted", names: [] });
   }
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
