@@ -99,7 +99,9 @@ export class KeepAlive {
         silent.push(peer);
         continue;
       }
-      pulse.silentAt = later(pulse.silentAt, now - dueAt);
+      // A message that has waited during the pause has already moved `silentAt` behind the pause.
+      const latestAt = later(now, SILENT_PERIODS.afterExchange * this.#periodMs);
+      pulse.silentAt = earlier(later(pulse.silentAt, now - dueAt), latestAt);
       this.deadline = earlier(this.deadline, pulse.silentAt);
       // The node that does not lead sends its own heartbeat one period later, because the leading
       // node may be configured with a longer period.
