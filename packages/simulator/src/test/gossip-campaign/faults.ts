@@ -137,24 +137,31 @@ export function spreadMs({ faults }: Pick<GossipHistory, "faults">, fromMs: numb
   );
 }
 
-/** The nodes that joined or were listed before a run closed, unless a partition or a pause hid them throughout the run. */
-function possiblePeers(history: GossipHistory, run: Run): Run[] {
+/** The nodes that joined or were listed before a run closed. */
+function contemporaries(history: GossipHistory, run: Run): Run[] {
   if (wasListEmpty(history, run)) return [];
+  return history.runs.filter(
+    (other) =>
+      other !== run &&
+      (other.readyMs <= run.exitMs || other.listedMs <= run.closeMs) &&
+      other.startMs < run.exitMs &&
+      // A run that has never joined knows only its seeds.
+      (run.readyMs < Infinity || isSeed(other)) &&
+      other.exitMs >= run.startMs,
+  );
+}
+
+/** The contemporaries of a run, unless a partition or a pause hid them throughout the run. */
+function possiblePeers(history: GossipHistory, run: Run): Run[] {
   const splits = faultsAround(history, run.startMs).filter(
     (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
   );
   const pauses = history.faults.filter(
     ({ kind, fromMs, toMs }) => kind === "pause" && fromMs <= run.startMs && run.exitMs <= toMs,
   );
-  return history.runs.filter(
+  return contemporaries(history, run).filter(
     (other) =>
-      other !== run &&
       pauses.every(({ side }) => !side.has(other)) &&
-      (other.readyMs <= run.exitMs || other.listedMs <= run.closeMs) &&
-      other.startMs < run.exitMs &&
-      // A run that has never joined knows only its seeds.
-      (run.readyMs < Infinity || isSeed(other)) &&
-      other.exitMs >= run.startMs &&
       splits.every(({ side }) => side.has(other) === side.has(run)),
   );
 }
@@ -213,7 +220,10 @@ export function havePeersSurvived(history: GossipHistory, sender: Run, copy: Cop
         ms <= exitMs &&
         peers.every((run) => run.exitMs <= ms || ms <= enteredMs(run)),
     );
-  if (!sender.wasKilled && readyMs < closeMs && peers.length > 0 && wasAlone) return false;
+  const all = contemporaries(history, sender);
+  const wasLast = all.length > 0 && all.every((run) => run.exitMs < closeMs);
+  const hadNoPeerLeft = wasLast || (peers.length > 0 && wasAlone);
+  if (!sender.wasKilled && readyMs < closeMs && hadNoPeerLeft) return false;
   if (peers.length === 0 && mayBeFirst(history, sender)) return false;
   const lastMs = Math.max(...peers.map((peer) => peer.exitMs));
   const last = peers.find((peer) => peer.exitMs === lastMs);
