@@ -188,6 +188,13 @@ describe("the maps that a node holds", () => {
     expect(node.run(1000).machine.deadline).toBe(NEVER);
   });
 
+  test("a map that follows the last one dials the former neighbours at once", () => {
+    const node = among("a").run(70_000).command({ type: "release", store: "map" });
+    node.view = "a";
+    expect(node.run(60_000).maps).toEqual([]);
+    expect(node.clear().use().run(25).take("link")).toEqual(["link a"]);
+  });
+
   test("a removal is announced once, and the map can be opened again", () => {
     const node = new ScriptedRelay().create("kept").create().join("a").clear();
     node.command({ type: "release", store: "map" }).run(65_000).use().run(25);

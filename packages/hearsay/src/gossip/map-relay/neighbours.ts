@@ -176,6 +176,8 @@ export class MapNeighbours implements PeerSampler {
 
   removeAll(context: RelayContext): void {
     for (const peer of [...this.members, ...this.dialedAt.keys()]) this.remove(peer, context);
+    // These peers have not failed, so the next map need not wait to dial them.
+    this.retryAll();
   }
 
   onMessage(peer: PeerId): void {
