@@ -254,9 +254,9 @@ export class PacedLink {
     return later(from as Instant, SLOW_MS + (this.roundTripMs ?? 0));
   }
 
-  /** A difference is certain after the first step, and probable on a new link. */
+  /** A difference is certain after the first step, and probable on a new or recently slow link. */
   #noteComparison({ parts }: ComparisonMessage, now: Instant): void {
-    if (this.isNew(now) || parts.some(({ step }) => step > 0))
+    if (this.isNew(now) || this.hasBeenSlow(now) || parts.some(({ step }) => step > 0))
       this.expectsRowsUntil = this.#slowUntil(now);
   }
 

@@ -58,6 +58,15 @@ test("of the links that have been slow, only one at a time is asked for rows", (
   expect(answers(true)).toEqual(["b: comparison"]);
 });
 
+test("of the links that have been slow, only one at a time begins a comparison", () => {
+  const begun = (isSlow: boolean) => {
+    const node = linked().flow("bc", { isSlow }).flow("bc").run(3000).flow("abc").clear();
+    return node.status("bc", READY).take("comparison");
+  };
+  expect(begun(false)).toEqual(["b: comparison", "c: comparison"]);
+  expect(begun(true)).toEqual(["b: comparison"]);
+});
+
 test("a flood uses a link outside the tree only up to a part of the window", () => {
   expect(write(linked(), 8).sent("news", "c")).toHaveLength(3);
   expect(write(linked(), 1, 20_000).take("news")).toEqual(["a: news", "b: news"]);
