@@ -79,7 +79,7 @@ test("an edit keeps the node and its maps, and only the new code runs", async ()
       assert.match(calls.splice(0).join(), /^end \\d,job 2$/);
       assert.equal(node.map("flags").get("kept"), true);
       assert.equal(await node.requestTo(node.name, "version"), 2);
-      assert.deepEqual(node.presence("room").keys(), ["user 2"]);
+      assert.deepEqual(node.presence("room").list().map(({ key }) => key), ["user 2"]);
       await mail.send(node.name, 1);
       await node.map("flags").set("other", Object.keys(files).length);
       await news.publish("schema");
