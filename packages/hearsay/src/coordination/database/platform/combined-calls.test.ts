@@ -315,6 +315,18 @@ test.each([
 );
 
 test.each([
+  [50_000, 0],
+  [70_000, 20],
+])("conflicts for %i ms fail %i calls", async (ms, failures) => {
+  const endsAt = now + ms;
+  const { failuresOf } = serve(async (names) => {
+    await after(500);
+    return now < endsAt ? fail("40001") : stored(names);
+  });
+  expect((await Promise.all([failuresOf(namesOf(20)), pass(80_000)]))[0]).toHaveLength(failures);
+});
+
+test.each([
   ["Index Scan", "plain"],
   ["Seq Scan", "combined"],
 ])(

@@ -39,6 +39,7 @@ interface Call extends Waiter<PostgresRow[]> {
   readonly values: string[];
   readonly json: string;
   readonly options: AbortOptions;
+  readonly calledAt: number;
   attempts: number;
   isFinished: boolean;
   /** Removes the call from the statement that contains it. */
@@ -68,11 +69,16 @@ const MAX_COMBINED_ROWS = 128;
 const MAX_COMBINED_BYTES = 256 * 1024;
 
 /**
- * The maximum number of attempts to write a lease whose row another session has locked, or whose
- * statement keeps conflicting under `serializable`. After that, the write fails.
+ * The maximum number of attempts to write a lease whose row another session has locked. After that,
+ * the write fails.
  */
 const MAX_LEASE_ATTEMPTS = 20;
 const LOCKED_PAUSE_MS = 100;
+/**
+ * A call that conflicts under `serializable` is repeated until its caller aborts it, or for this
+ * long. The number of attempts says nothing, because each conflict means that another node succeeded.
+ */
+const CONFLICTING_MS = MINUTE_MS;
 
 /**
  * The maximum number of leases that get a PostgreSQL statement each after repeated serialization
@@ -147,7 +153,12 @@ export class CombinedCalls {
   call(name: string, key: string, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
     return waitFor(({ resolve, reject }) => {
       const json = JSON.stringify(values);
-      const state = { attempts: 0, isFinished: false, withdraw: undefined };
+      const state = {
+        calledAt: realTime.now(),
+        attempts: 0,
+        isFinished: false,
+        withdraw: undefined,
+      };
       const call: Call = { name, key, values, json, options, resolve, reject, ...state };
       this.#enqueue(call);
       return () => {
@@ -285,7 +296,7 @@ export class CombinedCalls {
     for (const call of calls) {
       call.withdraw = undefined;
       if (!mayRepeat || rejected.includes(call)) call.reject(error);
-      else if (isConflict ? ++call.attempts < MAX_LEASE_ATTEMPTS : calls.length > 1)
+      else if (isConflict ? realTime.now() - call.calledAt < CONFLICTING_MS : calls.length > 1)
         this.#enqueue(call);
       else if (code === SQLSTATE.lockNotAvailable) this.#repeatLocked(call);
       else call.reject(error);
