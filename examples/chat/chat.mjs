@@ -1,6 +1,7 @@
 // A chat with rooms, logins, pinned messages, background jobs, a rate limit, a cron task and a flag.
 // The chat stores its data in PostgreSQL if DATABASE_URL is set, and otherwise in memory.
 // docs/deploy.md explains how to run it.
+import cluster from "node:cluster";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
@@ -69,6 +70,12 @@ async function end() {
   await task.stop();
   // Real time: keep serving until the load balancer has removed this instance.
   await sleep(Number(SHUTDOWN_DELAY_MS));
+  if (cluster.isWorker) {
+    // The other workers get all new connections.
+    server.maxConnections = 0;
+    // Real time: closing the server resets the connections whose requests it has not read yet.
+    await sleep(100);
+  }
   await io.close();
   await jobs.stop();
   await node.close();
