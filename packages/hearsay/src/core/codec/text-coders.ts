@@ -20,12 +20,9 @@ interface Host {
   readonly process: { getBuiltinModule(name: string): Omit<Host, "process"> };
 }
 
-let coders: TextCoders | undefined;
-
-export function textCoders(): TextCoders {
-  // oxlint-disable-next-line no-restricted-globals -- the coders are deterministic
-  return (coders ??= createCoders(globalThis as unknown as Host));
-}
+/** Created at once, because vitest's pool `vmThreads` removes the classes while nodes still close. */
+// oxlint-disable-next-line no-restricted-globals -- the coders are deterministic
+export const TEXT_CODERS: TextCoders = /* @__PURE__ */ createCoders(globalThis as unknown as Host);
 
 function createCoders(host: Host): TextCoders {
   // Jest's jsdom environment removes the global classes.

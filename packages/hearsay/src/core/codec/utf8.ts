@@ -6,7 +6,7 @@
  * @module
  */
 import { borrowScratch, DecodeError, optionError, returnScratch } from "../kernel/index.ts";
-import { textCoders } from "./text-coders.ts";
+import { TEXT_CODERS } from "./text-coders.ts";
 
 /**
  * The length up to which a loop copies ASCII faster than the host's coders. V8 keeps arrays of this
@@ -38,7 +38,7 @@ export function utf8Size(text: string): number {
 export function writeUtf8(text: string, target: Uint8Array, at: number): number {
   if (copyAscii(text, target, at)) return at + text.length;
   const end = at + utf8Size(text);
-  textCoders().encoder.encodeInto(text, target.subarray(at, end));
+  TEXT_CODERS.encoder.encodeInto(text, target.subarray(at, end));
   return end;
 }
 
@@ -46,7 +46,7 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
 export function writeAscii(text: string, target: Uint8Array): boolean {
   if (text.length <= SHORT_BYTES) return copyAscii(text, target, 0);
   // A non-ASCII character needs more than one byte, so the string would not fit.
-  return textCoders().encoder.encodeInto(text, target).read === text.length;
+  return TEXT_CODERS.encoder.encodeInto(text, target).read === text.length;
 }
 
 /** Encodes a string as UTF-8. */
@@ -56,14 +56,14 @@ export function encodeUtf8(text: string): Uint8Array {
   if (writeAscii(text, ascii)) return ascii;
   // Under Jest, `encode` returns an array of another realm, which fails a user's `instanceof`.
   const bytes = new Uint8Array(utf8Size(text));
-  textCoders().encoder.encodeInto(text, bytes);
+  TEXT_CODERS.encoder.encodeInto(text, bytes);
   return bytes;
 }
 
 /** Encodes as much as fits into one byte for each code unit, and then the rest, if there is any. */
 function encodeLong(text: string): Uint8Array {
   const head = new Uint8Array(text.length);
-  const { encoder } = textCoders();
+  const { encoder } = TEXT_CODERS;
   const { read, written } = encoder.encodeInto(text, head);
   if (read === text.length) return head;
   // The encoder replaces lone surrogates silently.
@@ -92,7 +92,7 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
   const isShort = bytes.length <= SHORT_BYTES || length <= SHORT_BYTES / 2;
   const ascii = isShort ? readShortAscii(bytes, start, length) : undefined;
   if (ascii !== undefined) return ascii;
-  const { decoder } = textCoders();
+  const { decoder } = TEXT_CODERS;
   try {
     return decoder.decode(length === bytes.length ? bytes : bytes.subarray(start, end));
   } catch {
