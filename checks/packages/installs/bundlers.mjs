@@ -17,6 +17,10 @@ cluster.world.run(10_000);
 console.log(cluster.world.events.filter(({ event }) => event.type === "join").length, "joins");
 `;
 
+const NODE_IMPORT = /\b(?:from|import)\s*\(?\s*["'`]node:|\brequire\(/u;
+const WITHOUT_NODE =
+  'for (const name of ["process", "Buffer", "setImmediate"]) delete globalThis[name];';
+
 /** A program that prints the HTTP status of each file of the dashboard. */
 const DASHBOARD = `import { createHandler } from "@hearsay/agent/handler";
 import { createNode } from "hearsay";
@@ -98,7 +102,9 @@ export async function checkBundlers({ folder, library, agent }, assertions) {
     const made = readdirSync(join(folder, dirname(file)));
     assertions.that(made.length === 1, `${file} is the whole bundle`, made.join(", "));
     if (!file.includes("-page/")) continue;
-    const needsNode = /["']node:|\brequire\(/u.test(readFileSync(join(folder, file), "utf8"));
-    assertions.that(!needsNode, `${file} needs nothing of Node`);
+    const importsNode = NODE_IMPORT.test(readFileSync(join(folder, file), "utf8"));
+    assertions.that(!importsNode, `${file} imports nothing of Node`);
+    project.write("bare.mjs", `${WITHOUT_NODE}\nawait import("./${file}");`);
+    await project.runs(`${file} needs no global of Node`, [process.execPath, "bare.mjs"], said);
   }
 }

@@ -19,7 +19,6 @@ import { checkGit } from "./git.mjs";
 import { checkJest } from "./jest.mjs";
 import { checkManagers } from "./managers.mjs";
 import { checkNodes } from "./nodes.mjs";
-import { checkPaths } from "./paths.mjs";
 import { checkTypeScript } from "./typescript.mjs";
 import { checkVitest } from "./vitest.mjs";
 
@@ -37,7 +36,6 @@ const parts = {
   managers: checkManagers,
   vitest: checkVitest,
   command: checkCommand,
-  paths: checkPaths,
 };
 
 const chosen = process.argv.slice(2);
