@@ -13,7 +13,8 @@ test("a map in memory survives if each agent leaves when the next is ready", asy
     for (const name of "bc") {
       const next = await cluster.launch({ name, seeds: [agent.name], ...AGENT });
       const whyNotReady = readinessOf(next);
-      await cluster.until(() => whyNotReady() === undefined);
+      while ((await whyNotReady()) !== undefined) await cluster.sleep(1);
+      expect(next.maps()).toMatchObject([{ name: "m", keys: 1 }]);
       await closeAndLeave(agent);
       agent = next;
     }

@@ -188,7 +188,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     access: accessOf(settings, credentials),
     readyMembers: settings.readyMembers,
     whyNoWrites,
-    whyNotReady: seeksCluster ? readinessOf(node) : undefined,
+    whyNotReady: seeksCluster ? readinessOf(node, true) : undefined,
     routes: [
       ...pageRoutes(),
       ...statusRoutes(node),

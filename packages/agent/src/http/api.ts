@@ -20,6 +20,7 @@ import { DayHistory } from "./dashboard/day-history.ts";
 import { ApiError, errorAnswer } from "./server/errors.ts";
 import { EVENT_RING, EventRing } from "./routes/event-ring.ts";
 import { examinationRoutes } from "./routes/examination-routes.ts";
+import type { ReadinessCheck } from "./routes/node-readiness.ts";
 import type { ExaminedNode } from "./routes/examination-routes.ts";
 import { fromFetch, jsonAnswer, toResponse } from "./server/exchange.ts";
 import type { Answer, ApiRequest } from "./server/exchange.ts";
@@ -92,7 +93,7 @@ export interface ApiOptions {
    * An additional readiness check. While it returns a reason, `/ready` fails.
    * @default none
    */
-  readonly whyNotReady?: (() => string | undefined) | undefined;
+  readonly whyNotReady?: ReadinessCheck | undefined;
   /**
    * While this function returns a reason, the routes that write data or send messages fail.
    * @default none

@@ -1154,6 +1154,13 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.maps?.held() ?? [];
   }
 
+  /** @internal For `/ready`, because a node with `holdAll` learns of maps only after its join. */
+  hasOpenedAllMaps(limitMs: number): Promise<boolean> {
+    return this.#life.calls.run(
+      async () => (await this.#life.subsystems.maps?.hasOpenedAll(limitMs)) ?? true,
+    );
+  }
+
   /** @internal For the dashboard, because `maps` hides spares from the program. */
   spareReplicas(): SpareReplicas | undefined {
     return this.#life.subsystems.maps?.spares;

@@ -15,6 +15,7 @@ import { eventSchema } from "../../answers/events.ts";
 import { ApiError } from "../server/errors.ts";
 import type { EventRing } from "./event-ring.ts";
 import { EventStream } from "../server/event-stream.ts";
+import type { ReadinessCheck } from "./node-readiness.ts";
 import { latestHalts } from "./coordination/latest-halts.ts";
 import { membersJson } from "./member-routes.ts";
 import { METRICS_TYPE, metricsText } from "./metrics.ts";
@@ -36,7 +37,7 @@ export interface AgentRouteOptions {
    * the agent is ready.
    */
   readonly readyMembers: number;
-  readonly whyNotReady?: (() => string | undefined) | undefined;
+  readonly whyNotReady?: ReadinessCheck | undefined;
 }
 
 export const healthSchema = z.object({
@@ -130,8 +131,8 @@ function healthRoutes(
         "readiness check: whether the node has joined, has loaded its maps, has seen --ready-members members, and is not leaving",
       answer: readySchema,
       errors: ["ERR_STATE", "ERR_NOT_READY"],
-      handle: () => {
-        const why = whyNotReady?.();
+      handle: async () => {
+        const why = await whyNotReady?.();
         if (why !== undefined) throw new ApiError("ERR_NOT_READY", `${node.name} ${why}`);
         const { name, state } = node.local;
         if (node.addressError) throw new ApiError("ERR_NOT_READY", node.addressError.message);
