@@ -6,9 +6,11 @@ import type { AddressInfo } from "node:net";
 import { createHandler } from "@hearsay/agent/handler";
 import { Command, until } from "@hearsay/terminal/test/processes";
 import { createNode } from "hearsay";
-import { describe, expect, it, onTestFinished } from "vitest";
+import type { Browser, Page } from "playwright-core";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { SyntheticMember } from "../packages/agent/src/test/synthetic-members.ts";
 import { LOOPBACK, promptly } from "../scripts/gate.mjs";
-import { lacksChromium } from "./test/chromium.ts";
+import { lacksChromium, openPage } from "./test/chromium.ts";
 import { open, page, says, seriousFindings, start, usePage } from "./test/dashboard-page.ts";
 import type { Agent } from "./test/dashboard-page.ts";
 
@@ -17,8 +19,11 @@ import type { Agent } from "./test/dashboard-page.ts";
  * event stream would show a sign of life.
  */
 const SOON_MS = promptly(6000, 14_000);
+/** The time for an examination of 64 members. It is below the pause between two of them. */
+const EXAMINED_MS = 25_000;
+const HOUR_MS = 3_600_000;
 
-async function run({ http }: Agent, ...words: string[]): Promise<string> {
+async function run({ http }: Pick<Agent, "http">, ...words: string[]): Promise<string> {
   const command = new Command([...words, "--http", http]);
   await command.ended;
   return command.stdout;
@@ -28,11 +33,18 @@ function prints(agent: Agent, word: string, pattern: RegExp): Promise<void> {
   return until(async () => expect(await run(agent, word)).toMatch(pattern));
 }
 
-function shows(selector: string, pattern: RegExp, boundMs = SOON_MS): Promise<void> {
+function shows(selector: string, pattern: RegExp, on = page, boundMs = SOON_MS): Promise<void> {
   return until(
-    async () => expect(await page.locator(selector).innerText()).toMatch(pattern),
+    async () => expect(await on.locator(selector).innerText()).toMatch(pattern),
     boundMs,
   );
+}
+
+async function openSecond(url: string): Promise<Page> {
+  const second = await openPage(page.context().browser() as Browser);
+  onTestFinished(() => second.close());
+  await second.goto(url);
+  return second;
 }
 
 describe.skipIf(lacksChromium)("the dashboard", () => {
@@ -40,31 +52,83 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
 
   it("shows the removal of a member that has long been dead, also in the background", async () => {
     const a = await start("a");
-    const b = await start("b");
+    const [b, c] = [await start("b"), await start("c")];
     await open(`http://${a.http}/`);
-    await says(/^Both members are alive/);
+    const other = await openSecond(`http://${c.http}/`);
+    await says(/^All 3 members are alive/);
     b.command.child.kill("SIGKILL");
-    await says(/^1 of 2 members is dead/);
+    await says(/^1 of 3 members is dead/);
     // The route fails in this way once the failure detector has forgotten the member.
-    await until(async () => {
-      const view = await fetch(`http://${a.http}/v1/members/b/view`, { method: "POST" });
-      expect(view.status).toBe(404);
-    });
-    await shows(".advice", /hearsay force-leave b/);
+    for (const { http } of [a, c]) {
+      await until(async () => {
+        const view = await fetch(`http://${http}/v1/members/b/view`, { method: "POST" });
+        expect(view.status).toBe(404);
+      });
+    }
+    for (const one of [page, other]) await shows(".advice", /hearsay force-leave b/, one);
     // A headless browser has no background tabs, which are hidden and get no frames.
     await page.evaluate(`Object.defineProperty(document, "hidden", { value: true });
       globalThis.requestAnimationFrame = () => 0;`);
     await run(a, "force-leave", "b");
-    await until(
-      async () => expect(await page.title()).toBe("This is the only member · a"),
-      SOON_MS,
-    );
-    expect(await page.locator(".advice").innerText()).not.toContain("force-leave");
-    await shows("aside .time-line", /b left[^]*b is dead/);
+    await until(async () => expect(await page.title()).toBe("Both members are alive · a"), SOON_MS);
+    await shows("h1", /^Both members are alive/, other);
+    for (const one of [page, other]) {
+      expect(await one.locator(".advice").innerText()).not.toContain("force-leave");
+      await shows("aside .time-line", /b left[^]*b is dead/, one);
+    }
     await page.reload();
-    await says(/^This is the only member/);
+    await says(/^Both members are alive/);
     await shows("aside .time-line", /b left[^]*b is dead/);
-    await prints(a, "members", /^b .* left /m);
+    for (const agent of [a, c]) await prints(agent, "members", /^b .* left /m);
+  });
+
+  it("shares the doctor of 300 members with the command, and asks it after a death", async () => {
+    // Without probes, members die only when the test says so.
+    const membership = { probeIntervalMs: HOUR_MS, pushPullIntervalMs: HOUR_MS, lastCall: false };
+    const maps = { limits: { maxEntries: 10 } };
+    const node = createNode({ ...LOOPBACK, name: "a", membership, maps });
+    const examine = vi.spyOn(node, "examine");
+    const server = createServer(createHandler(node));
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const members: SyntheticMember[] = [];
+    onTestFinished(async () => {
+      server.close().closeAllConnections();
+      await node.stop();
+      for (const member of members) member.close();
+    });
+    await node.start();
+    const map = node.map("flags");
+    await map.ready();
+    for (let i = 0; i < 299; i++) {
+      members.push(await SyntheticMember.start(i));
+      members[i]?.announceTo(node.address);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    await until(() => expect(node.members()).toHaveLength(300));
+    const http = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    await open(`http://${http}/`);
+    const pages = [page, await openSecond(`http://${http}/`)];
+    const allShow = async (selector: string, pattern: RegExp, boundMs?: number): Promise<void> => {
+      for (const one of pages) await shows(selector, pattern, one, boundMs);
+    };
+    await allShow(".advice", /found no problem/, EXAMINED_MS);
+    await allShow("header", /doctor's check [2-9] s ago$/m);
+    expect(examine).toHaveBeenCalledTimes(1);
+
+    // No event reports this problem, and the next periodic examination is 30 s away.
+    for (let i = 0; i < 9; i++) await map.set(`k${i}`, i);
+    expect(await run({ http }, "doctor")).toContain("nearly-full");
+    await allShow("h1", /^A member is near a limit/);
+    expect(examine).toHaveBeenCalledTimes(2);
+
+    members[1]?.crash(node.address, members[0] as SyntheticMember);
+    await shows("header", /doctor's check \d+ s ago, (?:checking again|may be outdated)/);
+    await until(() => expect(examine).toHaveBeenCalledTimes(3), SOON_MS);
+    // Only an examination finds out why the member is dead.
+    await allShow(".advice", /Connections are refused/, EXAMINED_MS);
+    await allShow("header", /doctor's check \d s ago$/m);
+    expect(examine).toHaveBeenCalledTimes(3);
+    expect(await seriousFindings()).toEqual([]);
   });
 
   it("says that the view of a member is stale once that member is killed", async () => {

@@ -41,7 +41,7 @@ export class SmallAgent {
     this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     this.#alive = given.filter(({ state }) => state === "alive").map(({ name }) => name);
     const ago = (ms: number): string => new Date(Date.now() - ms).toISOString();
-    const [start, cut] = [ago(7_200_000), ago(240_000)];
+    const [start, cut, examinedAt] = [ago(7_200_000), ago(240_000), ago(0)];
     const members = given.map(({ name, state, tags }, i) => {
       const address = `10.${100 + (i % 3)}.${i >> 8}.${i & 255}:7946`;
       const [since, text] =
@@ -74,16 +74,21 @@ export class SmallAgent {
       },
       "/v1/dashboard/halts": { halts: [] },
       "/v1/history": { since: start, changes, events },
-      "/v1/examination": {
-        ...report,
-        pauses: [],
-        snapshots: [],
-        brokenLinks: [],
-        halts: [],
-        seeds: [],
-        clockOffMs: 0,
-        examinedMs: 10_000,
-        members: reported,
+      "/v1/dashboard/doctor": { endedAt: examinedAt, isOutdated: false, isRunning: false },
+      "/v1/dashboard/report": {
+        beganAt: examinedAt,
+        endedAt: examinedAt,
+        report: {
+          ...report,
+          pauses: [],
+          snapshots: [],
+          brokenLinks: [],
+          halts: [],
+          seeds: [],
+          clockOffMs: 0,
+          examinedMs: 10_000,
+          members: reported,
+        },
       },
     };
     for (const member of members) {

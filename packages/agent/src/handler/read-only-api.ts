@@ -25,7 +25,7 @@ import { pageRoutes } from "../page/page-routes.ts";
  * reads.
  */
 const READING =
-  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|dashboard\/(?:maps|status|halts)|topics|jobs|rings|work|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
+  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|maps|dashboard\/(?:maps|status|doctor|report|halts)|topics|jobs|rings|work|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
 /**
  * Replaces the message of a validation error, because schemas quote the values that they reject.
  */

@@ -19,9 +19,11 @@ import { checkConditions } from "./server/conditions.ts";
 import { DayHistory } from "./dashboard/day-history.ts";
 import { ApiError, errorAnswer } from "./server/errors.ts";
 import { EVENT_RING, EventRing } from "./routes/event-ring.ts";
+import { doctorRoutes } from "./dashboard/dashboard-doctor.ts";
+import { SharedDoctor } from "./dashboard/shared-doctor.ts";
+import type { DoctorNode } from "./dashboard/shared-doctor.ts";
 import { examinationRoutes } from "./routes/examination-routes.ts";
 import type { ReadinessCheck } from "./routes/node-readiness.ts";
-import type { ExaminedNode } from "./routes/examination-routes.ts";
 import { fromFetch, jsonAnswer, toResponse } from "./server/exchange.ts";
 import type { Answer, ApiRequest } from "./server/exchange.ts";
 import { Guard } from "./server/guard.ts";
@@ -54,7 +56,7 @@ import type { TopicNode } from "./routes/topic-routes.ts";
 /** The part of a node that the API uses. `HearsayNode` satisfies this type. */
 export type ApiNode = MemberNode &
   ViewNode &
-  ExaminedNode &
+  DoctorNode &
   TopicNode &
   AggregateNode &
   BackupNode &
@@ -132,13 +134,14 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
   void ring.fill(node.events({ maxEvents: EVENT_RING }));
   const history = new DayHistory(node.name, performance.now());
   void history.fill(node.events({ maxEvents: EVENT_RING }));
+  const doctor = new SharedDoctor(node, ring.counts);
   const { readyMembers = 1, whyNotReady } = options;
   const routes: Route[] = [
     ...agentRoutes(node, { ring, slots, requests, readyMembers, whyNotReady }),
     ...memberRoutes(node, () => options.onLeft?.(), options.logger, options.tagged),
     ...historyRoutes(history),
     ...viewRoutes(node),
-    ...examinationRoutes(node),
+    ...examinationRoutes(doctor),
     ...topicRoutes(node, slots),
     ...mapRoutes(node, slots),
     ...setRoutes(node),
@@ -149,7 +152,10 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
     ...keyRoutes(options.keys ?? new AgentKeys(node.keys)),
   ].map((route) => (route.role === "app" ? refusing(route, options) : route));
   routes.push(openApiRoute(routes));
-  const served = dispatcherOf([...routes, ...(options.routes ?? [])], options);
+  const served = dispatcherOf(
+    [...routes, ...doctorRoutes(doctor), ...(options.routes ?? [])],
+    options,
+  );
   const counted = (answer: Answer): Answer => {
     requests.set(answer.status, (requests.get(answer.status) ?? 0) + 1);
     return answer;

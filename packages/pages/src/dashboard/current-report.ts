@@ -12,7 +12,7 @@ import type { MemberJson } from "../../../agent/src/answers/members.ts";
 
 export interface Examined {
   readonly report: NodeReport;
-  /** The time at which the examination was requested, by the agent's clock. */
+  /** The time at which the examination began, by the agent's clock. */
   readonly at: number;
 }
 

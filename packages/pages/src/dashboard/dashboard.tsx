@@ -30,6 +30,7 @@ import { TokenForm } from "./token-form.tsx";
 import { Traffic } from "./traffic.tsx";
 import { useAnswer } from "./use-answer.ts";
 import { useExamination } from "./use-examination.ts";
+import { ageLabel } from "./warnings.tsx";
 
 const NO_ANSWER: ClusterSentence = {
   tone: "suspect",
@@ -95,7 +96,7 @@ export function Dashboard() {
         {other && <ViewLine view={other} observer={observer} onBack={() => showView(undefined)} />}
         <p class={`feed ${state}`} hidden={other !== undefined && isLive}>
           {isLive
-            ? `Live, as seen by ${observer}`
+            ? `Live, as seen by ${observer} · ${ageLabel(examination, now)}`
             : `Retrying for ${duration(cluster.now - seenAt)}. Below is what ${observer} saw at ${clockTime(seenAt, cluster.now)}.`}
         </p>
         {!isLive && failure !== undefined && <p>Last error: {failure}.</p>}

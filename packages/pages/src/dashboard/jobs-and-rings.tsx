@@ -5,7 +5,7 @@
 import type { RingJson, WorkJson } from "../../../agent/src/answers/rings.ts";
 import { counted, nameList } from "../parts/amounts.ts";
 import { duration } from "../parts/duration.ts";
-import { pauseFor } from "./pace.ts";
+import { pauseFor } from "../../../agent/src/http/dashboard/pace.ts";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 import { withCode } from "./warnings.tsx";

@@ -6,7 +6,7 @@
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import type { Cluster } from "./cluster.ts";
-import { pauseFor } from "./pace.ts";
+import { pauseFor } from "../../../agent/src/http/dashboard/pace.ts";
 import { useAnswer } from "./use-answer.ts";
 
 /** The longest pause between two requests, each of which transfers a whole list of members. */

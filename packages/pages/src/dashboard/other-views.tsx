@@ -11,7 +11,7 @@ import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import { nameList } from "../parts/amounts.ts";
 import { clockTime } from "../parts/duration.ts";
 import { askJson } from "./api.ts";
-import { pauseFor } from "./pace.ts";
+import { pauseFor } from "../../../agent/src/http/dashboard/pace.ts";
 import { differences } from "./view-differences.ts";
 
 /**

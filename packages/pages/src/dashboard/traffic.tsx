@@ -8,7 +8,7 @@ import type { HearsayStats } from "hearsay";
 import { byteSize, figure } from "../parts/amounts.ts";
 import { clockTime, duration } from "../parts/duration.ts";
 import { Plot } from "../parts/plot.tsx";
-import { MAX_PAUSE_MS } from "./pace.ts";
+import { MAX_PAUSE_MS } from "../../../agent/src/http/dashboard/pace.ts";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 

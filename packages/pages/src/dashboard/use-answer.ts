@@ -21,6 +21,8 @@ export interface Answer<T> {
 export interface Polling {
   /** The pause after each response. A change applies from the next pause on. */
   readonly everyMs?: number;
+  /** A query string. Unlike a change of the path, its change keeps the latest response. */
+  readonly query?: string;
   readonly method?: "GET" | "POST";
   readonly timeoutMs?: number;
   /** Whether polling continues in the background, where the tab's title is still visible. */
@@ -40,7 +42,7 @@ const EVERY_MS = 3000;
  * again.
  */
 export function useAnswer<T>(path: string | undefined, polling: Polling = {}): Answer<T> {
-  const { method = "GET", timeoutMs, version, source } = polling;
+  const { query = "", method = "GET", timeoutMs, version, source } = polling;
   const [state, setState] = useState<{ path?: string; source?: unknown; answer: Answer<T> }>();
   const latest = useRef(polling);
   latest.current = polling;
@@ -61,7 +63,7 @@ export function useAnswer<T>(path: string | undefined, polling: Polling = {}): A
       const at = Date.now();
       update((old) => ({ ...old, isAsking: true }));
       try {
-        const value = await askJson<T>(path, { method, signal, timeoutMs });
+        const value = await askJson<T>(path + query, { method, signal, timeoutMs });
         update(() => ({ value, at }));
       } catch (error) {
         update((old) => ({ ...old, isAsking: false, failure: (error as Error).message }));
@@ -75,6 +77,6 @@ export function useAnswer<T>(path: string | undefined, polling: Polling = {}): A
       ended.abort();
       clearTimeout(timer);
     };
-  }, [path, method, timeoutMs, version, source]);
+  }, [path, query, method, timeoutMs, version, source]);
   return answerIn(state);
 }

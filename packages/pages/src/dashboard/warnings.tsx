@@ -4,7 +4,7 @@
  */
 import type { Finding } from "hearsay";
 import { counted } from "../parts/amounts.ts";
-import { clockTime } from "../parts/duration.ts";
+import { clockTime, duration } from "../parts/duration.ts";
 import { isOutage } from "./headline.ts";
 import { shortSentence } from "./short-finding.ts";
 import type { Examination } from "./use-examination.ts";
@@ -65,13 +65,23 @@ function remedyOf(finding: Finding) {
   );
 }
 
-function resultLabel({ findings, checked, failure, isAsking }: Examination): string {
+function resultLabel({ findings, checked, failure, isAsking, isRunning }: Examination): string {
   if (isAsking) return "Checking the connection to each member …";
   if (failure !== undefined) return `The check failed: ${failure}.`;
   if (checked === undefined) return "";
   const at = clockTime(checked.at, checked.at);
-  if (checked.isOutdated) return `Members have changed since the check at ${at}.`;
+  if (checked.isOutdated)
+    return `The cluster has changed since the check at ${at}.${isRunning ? " Checking again …" : ""}`;
   return findings.length === 0 ? `This node found no problem at ${at}.` : `Last checked at ${at}.`;
+}
+
+/** The age of the findings, for the header, because the headline of every tab depends on them. */
+export function ageLabel({ checked, failure, isRunning }: Examination, now: number): string {
+  if (failure !== undefined) return "the doctor's check failed";
+  if (checked === undefined) return "the doctor is checking …";
+  const age = `doctor's check ${duration(now - checked.at)} ago`;
+  if (!checked.isOutdated) return age;
+  return isRunning ? `${age}, checking again …` : `${age}, may be outdated`;
 }
 
 /** Renders text between backticks as code, because advice contains commands. */

@@ -1,16 +1,14 @@
 /**
- * The small responses that the dashboard polls, for changes that no event reports. These routes are
- * not part of the API.
+ * The small response that the dashboard polls, for changes of members that no event reports. This
+ * route is not part of the API.
  *
  *     GET /v1/dashboard/status    the number of members in each state
- *     GET /v1/dashboard/halts     the halted rings and jobs; asks a few members
  *
  * @module
  */
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
 import { memberSchema } from "../../answers/members.ts";
-import { reportSchema } from "../../answers/report.ts";
 import { readingRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 
@@ -22,10 +20,7 @@ const statusSchema = z.object({
 
 export type StatusJson = z.output<typeof statusSchema>;
 
-export function statusRoutes(
-  node: Pick<HearsayNode, "halts" | "local" | "members">,
-): readonly Route[] {
-  let asking: ReturnType<HearsayNode["halts"]> | undefined;
+export function statusRoutes(node: Pick<HearsayNode, "local" | "members">): readonly Route[] {
   return [
     readingRoute({
       method: "GET",
@@ -39,20 +34,6 @@ export function statusRoutes(
         const counts = { alive: 0, suspect: 0, dead: 0, left: 0 };
         for (const { state } of node.members({ gone: true })) counts[state]++;
         return { name: node.local.name, counts };
-      },
-    }),
-    readingRoute({
-      method: "GET",
-      path: "/v1/dashboard/halts",
-      operation: "listHalts",
-      role: "read",
-      summary: "the halted rings, and the jobs without a runner",
-      answer: z.object({ halts: reportSchema.shape.halts }),
-      errors: ["ERR_STATE"],
-      handle: async () => {
-        // Concurrent requests share one survey, so that many dashboards cannot flood the cluster.
-        const halts = await (asking ??= node.halts().finally(() => (asking = undefined)));
-        return { halts: Array.from(halts, (halt) => ({ ...halt, missing: [...halt.missing] })) };
       },
     }),
   ];

@@ -12,7 +12,7 @@ import { reportSchema } from "../../answers/report.ts";
 import { actionRoute } from "../server/route.ts";
 import type { Route } from "../server/route.ts";
 
-export type ExaminedNode = Pick<HearsayNode, "examine">;
+type ExaminedNode = Pick<HearsayNode, "examine">;
 
 export function examinationRoutes(node: ExaminedNode): readonly Route[] {
   return [
@@ -29,7 +29,7 @@ export function examinationRoutes(node: ExaminedNode): readonly Route[] {
   ];
 }
 
-function reportJson(report: NodeReport): z.input<typeof reportSchema> {
+export function reportJson(report: NodeReport): z.input<typeof reportSchema> {
   return {
     ...report,
     failingJobs: report.failingJobs && [...report.failingJobs],

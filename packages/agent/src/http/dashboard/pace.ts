@@ -1,5 +1,5 @@
 /**
- * How often the page repeats a request that makes the agent contact other members.
+ * How often a dashboard makes the agent contact other members. The page imports this file too.
  * @module
  */
 
