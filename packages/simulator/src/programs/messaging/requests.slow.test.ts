@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { RequestError } from "../../../../hearsay/src/cluster/requests/api/request-error.ts";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import type { ReceivedRequest } from "../../../../hearsay/src/runtime/options/request-options.ts";
+import { between } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 type Pair = readonly [a: HearsayNode, b: HearsayNode];
@@ -368,6 +369,54 @@ test("a long error of a handler arrives, wherever it is cut", async () => {
         code: "ERR_HANDLER",
         message: expect.stringContaining(`${start}🍵`),
       });
+    }
+  });
+});
+
+describe("a caller's first request to a member that closes", () => {
+  const LATENCY_MS = 20;
+  type Ask = (a: HearsayNode, key: string) => Promise<unknown>;
+
+  /** Closes `b`. The gossip about the leave does not reach `a`, which asks after the delay. */
+  async function closeAndAsk(delayMs: number, ask: Ask) {
+    const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: LATENCY_MS } });
+    return cluster.run(async () => {
+      let runs = 0;
+      const [a, b] = await cluster.form(["a", "b", "c"], {}, (node) => {
+        node.handle("count", () => void runs++);
+      });
+      await cluster.sleep("10s");
+      const keys = Array.from({ length: 99 }, (_, i) => `k${i}`);
+      const key = keys.find((one) => a.ring("count").owner(one) === "b") as string;
+      cluster.links.block("udp", between(["a"], ["b", "c"]));
+      const began = cluster.now();
+      const closed = b.close().then(() => {
+        cluster.links.unblock("udp");
+        return cluster.now() - began;
+      });
+      await cluster.sleep(delayMs);
+      const outcome = await failureOf(ask(a, key));
+      return { closeMs: await closed, outcome, runs };
+    });
+  }
+
+  /** Asks at each moment of the last round trips before `b` has closed. */
+  async function atEachMoment(ask: Ask) {
+    const { closeMs } = await closeAndAsk(0, async () => {});
+    const results = [];
+    for (let i = 0; i < 10; i++) results.push(await closeAndAsk(closeMs - i * LATENCY_MS - 1, ask));
+    return results;
+  }
+
+  test("runs once, there or on the next owner", async () => {
+    for (const result of await atEachMoment((a, key) => a.request("count", key))) {
+      expect(result).toMatchObject({ outcome: { answered: undefined }, runs: 1 });
+    }
+  });
+
+  test("by name is answered, or says that it has not run", async () => {
+    for (const { outcome, runs } of await atEachMoment((a) => a.requestTo("b", "count"))) {
+      expect(outcome).toMatchObject(runs === 1 ? { answered: undefined } : { mayHaveRun: false });
     }
   });
 });

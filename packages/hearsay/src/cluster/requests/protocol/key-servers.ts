@@ -34,7 +34,7 @@ import type {
 } from "../../../core/kernel/index.ts";
 import type { KeyPreference } from "./events.ts";
 import type { Effects, Partners } from "./partners.ts";
-import { REQUESTS_CHANNEL } from "./wire.ts";
+import { GREETING, REQUESTS_CHANNEL } from "./wire.ts";
 import type { PresenceMessage, RequestMessage } from "./wire.ts";
 
 /** Whether a member has a handler. */
@@ -93,16 +93,7 @@ const MAX_REMEMBERED_HANDLERS = 1024;
 const MAX_WATCHED_HANDLERS = 1024;
 
 /** Asks whether a member has a handler. The answer names the handler, so the id is unused. */
-const QUESTION: Omit<RequestMessage, "handler"> = {
-  type: "request",
-  id: 0,
-  key: undefined,
-  payload: undefined,
-  isJson: false,
-  isStream: false,
-  isRetry: false,
-  isQuestion: true,
-};
+const QUESTION: RequestMessage = { ...GREETING, isQuestion: true };
 
 export class KeyServers {
   readonly #name: string;

@@ -6,11 +6,16 @@
  *                            ◀── released  and confirms when it has all its answers
  *
  * Gossip about the leave is not enough, because requests can still be in flight.
+ *
+ * A leaving node cannot wait for a caller that it does not know. A caller therefore holds its first
+ * requests until the peer has replied to a greeting. The reply either proves that the peer will wait
+ * for this node, or follows `leaving`, so that the requests are never sent.
  * @module
  */
 import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { PeerId, SessionEffects } from "../../../core/kernel/index.ts";
 import type { RequestsEvent } from "./events.ts";
+import { GREETING, refusalOf } from "./wire.ts";
 import type { RequestsMessage } from "./wire.ts";
 
 export type Effects = SessionEffects<RequestsMessage>;
@@ -29,10 +34,18 @@ interface Partner {
    * confirmed the announcement.
    */
   departure: "none" | "leaving" | "released";
+  /** Whether the peer has replied to this node's greeting. */
+  isGreeted: boolean;
+  /**
+   * The attempts that wait for that reply, with the sizes of their values. The map exists only while
+   * the greeting is in flight.
+   */
+  held: Map<number, number> | undefined;
+  heldBytes: number;
 }
 
 export class Partners {
-  /** A peer is a partner from the first request until its session ends. */
+  /** A peer is a partner from the first greeting or request until its session ends. */
   private readonly partners = new Map<PeerId, Partner>();
   private hasLeft = false;
   /** The partners that have not released this node yet. It is set only while this node drains. */
@@ -52,6 +65,45 @@ export class Partners {
     if (partner.departure !== "none") return this.#release(peer, partner, effects);
     const open = partner.asked + partner.handled;
     if (open === (change === 1 ? 1 : 0)) effects.expect(peer, open > 0);
+  }
+
+  /**
+   * Holds an attempt if the peer has not replied to a greeting yet. Returns false if the attempt may
+   * be sent now.
+   */
+  hold(peer: PeerId, attempt: number, bytes: number, effects: Effects): boolean {
+    const partner = this.#partnerOf(peer, effects);
+    if (partner.isGreeted) return false;
+    if (partner.held === undefined) effects.post(peer, GREETING);
+    (partner.held ??= new Map()).set(attempt, bytes);
+    partner.heldBytes += bytes;
+    return true;
+  }
+
+  /** Removes an attempt that was given up. Returns false if the attempt was not held. */
+  recall(peer: PeerId, attempt: number): boolean {
+    const partner = this.partners.get(peer);
+    const bytes = partner?.held?.get(attempt);
+    if (partner === undefined || bytes === undefined) return false;
+    partner.held?.delete(attempt);
+    partner.heldBytes -= bytes;
+    return true;
+  }
+
+  onGreeting(peer: PeerId, effects: Effects): void {
+    this.#partnerOf(peer, effects);
+    effects.post(peer, refusalOf(GREETING.id, "ERR_NO_HANDLER", "", false));
+  }
+
+  /** Called when the peer has replied to the greeting. Returns the attempts that were held. */
+  onGreeted(peer: PeerId): Iterable<number> {
+    const partner = this.partners.get(peer);
+    if (partner?.held === undefined) return [];
+    const { held } = partner;
+    partner.isGreeted = true;
+    partner.held = undefined;
+    partner.heldBytes = 0;
+    return held.keys();
   }
 
   setFull(peer: PeerId, isFull: boolean): void {
@@ -91,16 +143,26 @@ export class Partners {
     if (partner !== undefined) partner.departure = "none";
   }
 
-  /** Called when the session with a peer has ended. */
-  forget(peer: PeerId, effects: Effects): void {
+  /** Called when the session with a peer has ended. Returns the attempts that were held. */
+  forget(peer: PeerId, effects: Effects): Iterable<number> {
+    const held = this.partners.get(peer)?.held;
     this.partners.delete(peer);
     this.onReleased(peer, effects);
+    return held?.keys() ?? [];
   }
 
   #partnerOf(peer: PeerId, effects: Effects): Partner {
     const known = this.partners.get(peer);
     if (known !== undefined) return known;
-    const partner: Partner = { asked: 0, handled: 0, isFull: false, departure: "none" };
+    const partner: Partner = {
+      asked: 0,
+      handled: 0,
+      isFull: false,
+      departure: "none",
+      isGreeted: false,
+      held: undefined,
+      heldBytes: 0,
+    };
     this.partners.set(peer, partner);
     if (this.hasLeft && peer !== SELF) this.#announce(peer, effects);
     return partner;

@@ -423,6 +423,62 @@ describe("a node that leaves", () => {
   });
 });
 
+describe("the first requests in a session", () => {
+  const GREETINGS = [{ to: "a", type: "request", id: 0, handler: "" }];
+  const fresh = (config = {}) => new ScriptedRequests(config, { repliesToGreetings: false });
+
+  test("wait for the reply to one greeting, and later requests do not", () => {
+    const node = fresh().request(1);
+    expect([node.posts, node.expectations]).toMatchObject([GREETINGS, [true]]);
+    expect(node.request(2).effects).toEqual([]);
+    expect(node.greetedBy("b").effects).toEqual([]);
+    expect(node.greetedBy("a").posts).toMatchObject([{ id: 1 }, { id: 2 }]);
+    expect(node.greetedBy("a").effects).toEqual([]);
+    expect(node.request(3).posts).toMatchObject([{ id: 3 }]);
+    expect(node.sessionDown("a", "replaced").request(4).posts).toMatchObject(GREETINGS);
+  });
+
+  test("are not sent to a member that is leaving", () => {
+    const node = fresh().request(1).request(2, OWNED).receive("a", { type: "leaving" });
+    expect(node.greetedBy("a").posts).toEqual([{ to: "a", type: "released" }]);
+    expect(node.events).toMatchObject(failed("ERR_UNKNOWN_MEMBER", false, { id: 1 }));
+    expect(node.run(10).events).toEqual([{ type: "requestOwnerWanted", id: 2 }]);
+  });
+
+  test("have not run if the member exits before it replies", () => {
+    const node = fresh().request(1).request(2, OWNED).sessionDown("a", "refused");
+    expect(node.events).toMatchObject(failed("ERR_SEND", false, { id: 1 }));
+    node.run(10).command({ type: "route", id: 2, to: "b" }).greetedBy("b");
+    expect(node.posts).toMatchObject([{ to: "b", isRetry: false }]);
+  });
+
+  test("are never sent after their timeout or cancellation", () => {
+    const node = fresh().request(1).request(2).command({ type: "cancel", id: 2 });
+    expect(node.run(1000).events).toMatchObject(failed("ERR_TIMEOUT", false, { id: 1 }));
+    expect(node.request(3).posts).toEqual([]);
+    expect(node.greetedBy("a").posts).toMatchObject([{ id: 3 }]);
+  });
+
+  test("count towards the limit of waiting bytes", () => {
+    const half = { payload: new Uint8Array(1 << 19) };
+    const node = fresh({ maxWaitingBytes: 1 << 20 });
+    node.request(1, half).request(2, half);
+    expect(node.request(3).events).toMatchObject(failed("ERR_QUEUE_FULL", false));
+    expect(node.command({ type: "cancel", id: 1 }).request(4, half).events).toEqual([]);
+    expect(node.greetedBy("a").request(5).posts).toHaveLength(1);
+  });
+
+  test("make their caller a partner of the receiver, without an event", () => {
+    const reply = { type: "refusal", id: 0 };
+    const node = start().requestedBy("a", 0, { handler: "" });
+    expect([node.posts, node.events]).toMatchObject([[reply], []]);
+    expect(node.command({ type: "drain" }).posts).toEqual([{ to: "a", type: "leaving" }]);
+    expect(node.receive("a", { type: "released" }).events).toEqual(DRAINED);
+    node.requestedBy("b", 0, { handler: "" });
+    expect(node.posts).toMatchObject([{ to: "b", type: "leaving" }, reply]);
+  });
+});
+
 describe("the flows of the session", () => {
   const LARGE = { payload: new Uint8Array(8 << 10), isJson: false };
   const flowOf = (node: ScriptedRequests) =>

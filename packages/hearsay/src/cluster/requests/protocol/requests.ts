@@ -15,6 +15,7 @@
  *
  * - The session delivers each attempt once, even if connections break. If the session ends, the
  *   request fails, and the error says whether the handler may have run.
+ * - The first requests in a session wait one round trip for the reply to a greeting, see `Partners`.
  * - A request to a member without this protocol or without sessions fails with
  *   `ERR_PEER_INCAPABLE`.
  * - A node's requests to itself take the same code path, but without a session.
@@ -59,7 +60,7 @@ import { flowOfStream, flowOfValue } from "./flows.ts";
 import { KeyServers } from "./key-servers.ts";
 import { Partners, SELF } from "./partners.ts";
 import type { Effects } from "./partners.ts";
-import { MAX_REQUEST_BYTES, readThrown, refusalOf, REQUESTS_CHANNEL } from "./wire.ts";
+import { GREETING, MAX_REQUEST_BYTES, readThrown, refusalOf, REQUESTS_CHANNEL } from "./wire.ts";
 import { REQUESTS_MESSAGES, windowBytesOf, STREAM_WINDOW_BYTES } from "./wire.ts";
 import type { AnswerEnd, AnswerMessage, AnswerPart, RefusalMessage } from "./wire.ts";
 import type { RequestMessage, RequestsMessage } from "./wire.ts";
@@ -197,11 +198,12 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   ): void {
     const { peer } = input;
     switch (input.type) {
-      case "sessionDown":
-        this.partners.forget(peer, effects);
+      case "sessionDown": {
+        const unsent = new Set([...input.unsent, ...this.partners.forget(peer, effects)]);
         this.servers.onSessionDown(peer, input.reason);
         this.#cancelAllOf(peer, effects);
-        return this.#failAttemptsTo(peer, input.reason, new Set(input.unsent), now, effects);
+        return this.#failAttemptsTo(peer, input.reason, unsent, now, effects);
+      }
       case "sessionFull":
       case "sessionFree":
         return this.partners.setFull(peer, input.type === "sessionFull");
@@ -252,11 +254,14 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       case "request":
         if (message.isQuestion === true)
           return this.servers.onQuestion(peer, message.handler, effects);
+        if (message.handler === GREETING.handler) return this.partners.onGreeting(peer, effects);
         return this.#onRequest(peer, message, now, effects);
+      case "refusal":
+        if (message.id === GREETING.id) return this.#onGreeted(peer, now, effects);
+        return this.#onAnswer(peer, message, now, effects);
       case "answer":
       case "part":
       case "end":
-      case "refusal":
         return this.#onAnswer(peer, message, now, effects);
       case "presence":
         return this.servers.onPresence(peer, message, now, effects);
@@ -416,17 +421,36 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     call.to = to;
     const refusal = this.#whyUnsendable(to, peer);
     if (refusal !== undefined || peer === undefined) {
-      const [code, message] = refusal ?? unknownMember(to);
-      return this.#failAttempt(call, { code, message, mayHaveRun: false }, now, effects);
+      return this.#reject(call, refusal ?? unknownMember(to), now, effects);
     }
-    const { handler, key, payload, isJson, isStream, trace } = call.command;
     const attempt = ++this.attempts;
     call.peer = peer;
     call.attempt = attempt;
     this.byAttempt.set(attempt, call);
     this.deadlines.set(call.command.id, call.endsAt);
     this.partners.count(peer, "asked", 1, effects);
-    const { isRetry } = call;
+    const bytes = call.command.payload?.length ?? 0;
+    if (peer !== SELF && this.partners.hold(peer, attempt, bytes, effects)) return;
+    this.#sendAttempt(call, now, effects);
+  }
+
+  /** Sends the attempts that were held, unless the peer has announced its leave. */
+  #onGreeted(peer: PeerId, now: Instant, effects: Effects): void {
+    for (const attempt of this.partners.onGreeted(peer)) {
+      const call = this.byAttempt.get(attempt);
+      if (call === undefined) continue;
+      if (this.partners.get(peer)?.departure === "none") this.#sendAttempt(call, now, effects);
+      else this.#reject(call, unknownMember(call.to), now, effects);
+    }
+  }
+
+  #reject(call: PendingCall, [code, message]: Rejection, now: Instant, effects: Effects): void {
+    this.#failAttempt(call, { code, message, mayHaveRun: false }, now, effects);
+  }
+
+  #sendAttempt(call: PendingCall, now: Instant, effects: Effects): void {
+    const { handler, key, payload, isJson, isStream, trace } = call.command;
+    const { peer, attempt, isRetry } = call;
     const type = "request";
     const message = {
       type,
@@ -460,7 +484,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
         `${this.#config.maxRequests} requests to ${to} are already in flight`,
       ];
     }
-    if (!partner.isFull) return undefined;
+    if (!partner.isFull && partner.heldBytes < this.#config.maxWaitingBytes) return undefined;
     return [
       "ERR_QUEUE_FULL",
       `requests of ${this.#config.maxWaitingBytes} bytes are already waiting for ${to}`,
@@ -504,7 +528,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
 
   #giveUp(call: PendingCall, why: "timeout" | "cancel", now: Instant, effects: Effects): void {
     call.givenUp = why;
-    if (call.attempt === 0) this.#endGivenUp(call, false, effects);
+    const isUnsent = call.attempt === 0 || this.partners.recall(call.peer, call.attempt);
+    if (isUnsent) this.#endGivenUp(call, false, effects);
     else if (call.peer === SELF) this.#onRecalled(call.attempt, true, now, effects);
     else effects.recall(call.peer, call.attempt);
   }

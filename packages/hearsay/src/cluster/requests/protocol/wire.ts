@@ -13,7 +13,9 @@
  *     requester   request (isQuestion) ─▶            see `KeyServers`
  *                         ◀────────────── presence   sent immediately, and at each change
  *
- *     requester           ◀────────────── leaving    see `Partners`
+ *     requester   request (greeting) ───▶            see `Partners`
+ *                         ◀────────────── refusal
+ *                         ◀────────────── leaving
  *                 released ─────────────▶
  *
  * @module
@@ -258,6 +260,21 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
   RELEASED,
   PRESENCE,
 ];
+
+/**
+ * Precedes the first request in a session. The greeting is a request for a name that no handler can
+ * have, so that version 0.8 also replies, and counts the sender as a partner.
+ */
+export const GREETING: RequestMessage = {
+  type: "request",
+  id: 0,
+  handler: "",
+  key: undefined,
+  payload: undefined,
+  isJson: false,
+  isStream: false,
+  isRetry: false,
+};
 
 /** Returns the number of bytes that a part occupies in its stream's window. */
 export function windowBytesOf({ payload }: AnswerPart): number {

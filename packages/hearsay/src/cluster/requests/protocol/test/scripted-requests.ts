@@ -7,7 +7,7 @@ import type { TenantEffect, TenantInput } from "../../../../core/kernel/index.ts
 import type { RequestsConfig } from "../config.ts";
 import type { RequestCommand, RequestsCommand, RequestsEvent } from "../events.ts";
 import { Requests } from "../requests.ts";
-import { REQUESTS_CHANNEL } from "../wire.ts";
+import { GREETING, REQUESTS_CHANNEL } from "../wire.ts";
 import type { RequestMessage, RequestsMessage } from "../wire.ts";
 
 export const VALUE = { payload: Uint8Array.of(7), isJson: true };
@@ -28,9 +28,14 @@ export class ScriptedRequests {
   now = 0 as Instant;
   readonly #recorded = new RecordedEffects<RequestsMessage>();
   readonly #rng = new Sfc32(1);
+  readonly #repliesToGreetings: boolean;
 
-  /** The members are "a" to "h", and "old", which does not support requests. */
-  constructor(config: Partial<RequestsConfig> = {}) {
+  /**
+   * The members are "a" to "h", and "old", which does not support requests. By default, they reply
+   * to a greeting within the same step, and the effects omit the greeting.
+   */
+  constructor(config: Partial<RequestsConfig> = {}, { repliesToGreetings = true } = {}) {
+    this.#repliesToGreetings = repliesToGreetings;
     this.machine = new Requests({ name: "self", peers: this.peers, config });
     for (const name of "abcdefgh") {
       this.peers.setChannels(this.peer(name), channelBit(REQUESTS_CHANNEL) as ChannelSet);
@@ -102,6 +107,11 @@ export class ScriptedRequests {
     return this.receive(name, { type: "refusal", id, code, words: "refused", hasRun });
   }
 
+  /** The member replies to this node's greeting. */
+  greetedBy(name: string): this {
+    return this.refusedBy(name, GREETING.id, "ERR_NO_HANDLER");
+  }
+
   sessionDown(name: string, reason: SessionEnd, unsent: number[] = []): this {
     return this.session({ type: "sessionDown", peer: this.peer(name), reason, unsent });
   }
@@ -132,7 +142,12 @@ export class ScriptedRequests {
   }
 
   #endStep(): this {
-    this.effects = this.#recorded.take();
+    const effects = this.#recorded.take();
+    this.effects = effects.flatMap((effect) => {
+      const isGreeting = effect.type === "post" && effect.message === GREETING;
+      if (!isGreeting || !this.#repliesToGreetings) return effect;
+      return this.greetedBy(this.peers.nameOf(effect.peer)).effects;
+    });
     return this;
   }
 
