@@ -279,7 +279,7 @@ test(
 );
 
 test("at an unhandled signal, a node drains while requests finish, and closes in the remaining time", async () => {
-  vi.spyOn(HttpServers.prototype, "isBusy", "get").mockReturnValue(true);
+  vi.spyOn(HttpServers.prototype, "mayReceive", "get").mockReturnValue(true);
   const stopped = Promise.resolve();
   const stop = vi.spyOn(HttpServers.prototype, "stop").mockReturnValue(stopped);
   const [drain, close] = [vi.fn<() => void>(), vi.fn<ManagedNode["close"]>()];
@@ -299,7 +299,7 @@ test("at an unhandled signal, a node drains while requests finish, and closes in
 test(
   "at an unhandled signal, the program's hooks run before the HTTP servers are stopped",
   mocked((mock) => {
-    vi.spyOn(HttpServers.prototype, "isBusy", "get").mockReturnValue(true);
+    vi.spyOn(HttpServers.prototype, "mayReceive", "get").mockReturnValue(true);
     const stop = vi.spyOn(HttpServers.prototype, "stop").mockResolvedValue();
     const close = vi.fn<ManagedNode["close"]>();
     addShared(mock, { hasProgramHooks: () => true, close });

@@ -289,7 +289,7 @@ class AutomaticShutdown {
       return servers.stop(limitMs, !hasHooks);
     };
     // The program's hooks may stop the servers in their own way.
-    if (node.hasProgramHooks() || !servers.isBusy) return closeOnce(listening, 0, stop);
+    if (node.hasProgramHooks() || !servers.mayReceive) return closeOnce(listening, 0, stop);
     node.drain();
     void stop().then(() => closeOnce(listening, Math.min(performance.now() - from, limitMs)));
   }
