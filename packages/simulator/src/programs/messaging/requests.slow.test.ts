@@ -260,6 +260,21 @@ describe("a request to the owner of a key", () => {
     });
   });
 
+  test("agrees with isMine if the members with the handler open the ring", async () => {
+    const cluster = new VirtualCluster({ seed: 2 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b", "c", "caller"], {}, (node) => {
+        if (node.name === "caller") return;
+        const carts = node.ring("cart", { policy: "all" });
+        node.handle("cart", (_, { key }) => carts.isMine(key as string));
+      });
+      await cluster.sleep("10s");
+      const keys = Array.from({ length: 50 }, (_, i) => `k${i}`);
+      const answers = nodes.flatMap((node) => keys.map((key) => node.request("cart", key)));
+      expect(new Set(await Promise.all(answers))).toEqual(new Set([true]));
+    });
+  });
+
   test("waits for the next owner when the first is dead, and runs once", async () => {
     const cluster = new VirtualCluster({ seed: 3 });
     await cluster.run(async () => {
