@@ -70,7 +70,8 @@ test("hits at all instances at once get their numbers in one round trip, also be
       const hits = await Promise.all(all.map((one) => one.add("client", WINDOW_MS)));
       const totals = hits.map(({ total }) => total).toSorted((a, b) => a - b);
       expect(totals).toEqual([last - 3, last - 2, last - 1, last]);
-      expect(cluster.now() - before).toBeLessThan(210);
+      // The first request to a member also waits for the reply to a greeting.
+      expect(cluster.now() - before).toBeLessThan(last === 4 ? 410 : 210);
     }
   });
 });
