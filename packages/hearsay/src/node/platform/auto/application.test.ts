@@ -1,5 +1,15 @@
 /** Releases behind a symbolic link, as the registry of one machine lists them. */
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -55,6 +65,22 @@ test("a release finds one that was started by the link's path, or before the lin
   await find(1, deploy(1));
   await find(2, join(top, "current"));
   expect(await find(3, deploy(1, "current"))).toEqual(["1", "2", "3"]);
+});
+
+test("releases behind one link warn if their secrets differ", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  await find(1, deploy(1, "current"), { HEARSAY_SECRET: "false" });
+  // A process does not warn of its own nodes, so the first release becomes the parent's.
+  const registry = join(top, ...readdirSync(top).filter((name) => name.startsWith("hearsay")));
+  for (const file of readdirSync(registry)) {
+    renameSync(join(registry, file), join(registry, file.replace(/_\d+_/u, `_${process.ppid}_`)));
+  }
+  const secret = randomBytes(32).toString("base64");
+  expect(await find(2, deploy(2, "current"), { HEARSAY_SECRET: secret })).toEqual(["2"]);
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("separate clusters"), {
+    type: "HearsayWarning",
+    code: "ERR_KEY",
+  });
 });
 
 test("a release that the link does not lead to stays apart", async () => {

@@ -133,11 +133,12 @@ function localOf(given: Given, launch: Launch): { discovery: Discovery; secret?:
   const application = cluster === undefined ? folderOf(launch) : `the cluster ${cluster}`;
   const run = testRunName(launch);
   const names = [application, ...(cluster === undefined ? linksTo(application, launch) : [])];
+  const namesInRun = names.map((one) => `${one}\n${run}`);
   const identitiesOf = (text?: string | false): string[] => {
     const secrets = typeof text === "string" ? secretsIn(text) : [];
     const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
     return (keys.length > 0 ? keys : [""]).flatMap((key) =>
-      names.map((one) => [one, run, key].join("\n")),
+      namesInRun.map((one) => `${one}\n${key}`),
     );
   };
   const needsSecret =
@@ -148,7 +149,7 @@ function localOf(given: Given, launch: Launch): { discovery: Discovery; secret?:
   const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
   const identities = identitiesOf(own?.secret ?? secret);
   return {
-    discovery: localDiscovery(identities, name, [application, run].join("\n"), own?.renew),
+    discovery: localDiscovery(identities, name, namesInRun, own?.renew),
     ...(own?.secret !== undefined && { secret: own.secret }),
   };
 }

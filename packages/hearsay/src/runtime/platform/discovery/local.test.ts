@@ -20,7 +20,7 @@ afterEach(() => {
   rmSync(top, { recursive: true });
 });
 
-const local = (secret: string) => localDiscovery([secret], "this machine", "shop");
+const local = (secret: string) => localDiscovery([secret], "this machine", ["shop"]);
 const OWN = queryOf({ address: "127.0.0.1:1" });
 const OTHER = queryOf({ address: "127.0.0.1:2" });
 

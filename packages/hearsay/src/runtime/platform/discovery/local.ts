@@ -4,8 +4,8 @@
  *
  *     TMPDIR/hearsay-UID/GROUP_PID_ADDRESS
  *
- * Nodes without a common secret are in different groups. Each node also has a file in the group of
- * its application, so that a mismatch of secrets can be detected.
+ * Nodes without a common secret are in different groups. Each node also has a file for each name
+ * of its application, so that a mismatch of secrets can be detected.
  *
  * A paused process cannot renew its entry, so an expired entry is still listed while its process
  * exists and its port is in use.
@@ -25,18 +25,18 @@ import type { Entry } from "./local-folder.ts";
 /**
  * @param identities a node lists the nodes that share at least one of these identities with it
  * @param name the name of the provider in messages
- * @param application identifies the application. Another process that has the same application but
- * no common identity has a different secret.
+ * @param applicationNames identify the application. Another process that has one of these names
+ * but no common identity has a different secret.
  * @param onRenewal is called whenever the node has written its entry
  */
 export function localDiscovery(
   identities: readonly string[],
   name: string,
-  application?: string,
+  applicationNames: readonly string[] = [],
   onRenewal?: (folder: string) => void,
 ): Discovery {
   const groups = identities.map(groupOf);
-  const ownGroups = application === undefined ? groups : [...groups, groupOf(application)];
+  const ownGroups = [...groups, ...applicationNames.map(groupOf)];
   let hasWarned = false;
   const ownFiles = ({ address }: DiscoveryQuery): string[] =>
     ownGroups.map((group) => fileOf(group, process.pid, address));
