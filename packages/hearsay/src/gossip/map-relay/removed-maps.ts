@@ -19,8 +19,8 @@ export class RemovedMaps {
   private weight = 0;
 
   /** Called when a replica without values is removed. */
-  remember({ name, map }: MapStore): void {
-    const seen = map.seenWithin(RECORD_BYTES);
+  remember({ name, unjudged }: MapStore): void {
+    const seen = unjudged.contextWithin(RECORD_BYTES);
     if (seen.length === 0) return;
     this.records.set(name, seen);
     this.weight += weightOf(seen);

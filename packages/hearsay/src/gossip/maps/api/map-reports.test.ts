@@ -30,6 +30,12 @@ test.for([
   expect(setUp().report(event)).toBe(code);
 });
 
+test("values that may have been deleted are reported once for each map", () => {
+  const { report } = setUp();
+  const codes = ["m", "m", "n"].map((map) => report({ type: "mapUnjudged", map }));
+  expect(codes).toEqual(["ERR_SEPARATED", "", "ERR_SEPARATED"]);
+});
+
 test("a wrong clock is reported again only after it was right", () => {
   const { report } = setUp();
   expect([9000, 8000, 0, -9000].map((offMs) => report({ type: "mapClockOff", offMs }))).toEqual([

@@ -3,7 +3,7 @@
  * events.
  * @module
  */
-import { HearsayError, later, LazySet, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
+import { HearsayError, later, LazyMap, LazySet, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { IncompleteReason } from "../../anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../protocol/index.ts";
@@ -18,6 +18,8 @@ export class MapReports {
   readonly #now: () => Instant;
   readonly #hasSnapshotFailed: ((store: string) => boolean) | undefined;
   readonly #reportedKinds = new LazySet<string>();
+  /** The stores whose unjudged values were reported recently, with the end of that pause. */
+  readonly #unjudgedUntil = new LazyMap<string, Instant>();
   #quietUntil = 0 as Instant;
 
   constructor(
@@ -36,6 +38,7 @@ export class MapReports {
     if (event.type === "mapClockOff") this.#clockOff(event.offMs);
     else if (event.type === "mapClockSkewed") this.#reportWrongClock(() => skewError(event));
     else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
+    else if (event.type === "mapUnjudged") this.#unjudged(event.map);
     else if (event.type === "mapPartial") this.#partial(event);
     else if (event.type === "mapWaits") trouble(waitingError(event.map, event.members));
     else if (event.type === "mapFromFuture") {
@@ -49,6 +52,18 @@ export class MapReports {
   #partial({ map, gap, lostRows }: Extract<MapEvent, { type: "mapPartial" }>): void {
     if (gap === "unread" && this.#hasSnapshotFailed?.(map)) return;
     this.#trouble(partialError(shownName(map), gap, lostRows));
+  }
+
+  /** Reports each map once a minute, because its old values arrive in many messages. */
+  #unjudged(store: string): void {
+    const now = this.#now();
+    for (const [other, until] of this.#unjudgedUntil) {
+      if (now < until) break;
+      this.#unjudgedUntil.delete(other);
+    }
+    if (this.#unjudgedUntil.has(store)) return;
+    this.#unjudgedUntil.set(store, later(now, REPORT_INTERVAL_MS));
+    this.#trouble(unjudgedError(store));
   }
 
   /** Reports clock skew once, although every open map detects it. */
@@ -123,6 +138,11 @@ function skewError({
 
 function describeOffset(offMs: number): string {
   return `${Math.round(Math.abs(offMs) / 1000)} s ${offMs > 0 ? "ahead of" : "behind"}`;
+}
+
+function unjudgedError(store: string): HearsayError {
+  const message = `deleted keys of ${JSON.stringify(shownName(store))} may have returned: a replica or snapshot that was away for a long time has brought old values, and the map no longer remembers their writers. The values were kept, because they may be the only copy. Check the map, and delete such keys again. To prevent this, start long-stopped instances without their snapshots, or raise maps.forgetAfterMs`;
+  return new HearsayError("ERR_SEPARATED", message);
 }
 
 function separatedError(store: string, addedAgain: number): HearsayError {

@@ -78,6 +78,11 @@ export class Forgetting {
     return Math.max(this.beforeMs, this.forgottenMs);
   }
 
+  /** @internal Tombstones from before this time are older than `forgetAfterMs`. */
+  get dueMs(): number {
+    return this.step * this.#stepMs;
+  }
+
   /**
    * @internal Rows from before this time may have been deleted by a tombstone that was
    * garbage-collected early, either on this node or on a node whose rows this node has copied.
@@ -134,7 +139,7 @@ export class Forgetting {
   advance(clusterMs: number): boolean {
     this.step = Math.max(0, Math.floor((clusterMs - this.#afterMs) / this.#stepMs));
     this.tick = Math.floor((clusterMs * TICKS) / this.#stepMs);
-    const before = Math.max(this.step * this.#stepMs, this.earlyMs);
+    const before = Math.max(this.dueMs, this.earlyMs);
     const isLater = before > this.beforeMs;
     this.beforeMs = before;
     return isLater;

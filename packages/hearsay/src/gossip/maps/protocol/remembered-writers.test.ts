@@ -1,8 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { PINNED } from "../../crdt/index.ts";
+import type { Delta } from "../../crdt/index.ts";
 import { KINDS } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
 import { MapMemory, MIN_WRITERS } from "./map-budget.ts";
-import { indexMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
+import { indexMapSnapshot, readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 import { hasCheckpoint } from "./map-store.ts";
 import { Scene } from "./test/scene.ts";
 import type { Heap, Node } from "./test/scene.ts";
@@ -14,7 +16,15 @@ const heapFor = (writers: number): Heap => ({
 });
 
 const writersOf = ({ store }: Node): string[] =>
-  store.map.seenWithin(Infinity).map(([writer]) => writer);
+  store.map.seenWithin(Infinity).flatMap(([name]) => (name.startsWith(PINNED) ? [] : [name]));
+
+const reportsOf = ({ events }: Scene): number =>
+  events.filter(({ type }) => type === "mapUnjudged").length;
+
+const keysOf = ({ store }: Node): string[] => [...store.keys()].sort();
+
+const snapshotOf = ({ store }: Node): Delta<unknown> =>
+  readMapSnapshot(store, Buffer.concat([...writeMapSnapshot(store, 0)])).saved;
 
 let processes = 0;
 
@@ -58,6 +68,90 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))("%s", (_, ki
     expect(ann.store.map.rowsAt("old")).toEqual([]);
     for (let i = 0; i < 2; i++) scene.compare(away, ann);
     expect([[...ann.store.keys()], [...away.store.keys()]]).toEqual([["version"], ["version"]]);
+    expect(reportsOf(scene)).toBe(0);
+  });
+
+  /** Ann deletes a key that the other replica has, and then forgets its tombstone. */
+  function afterDeletion(writers: number, heap = heapFor(20)): [Scene, ann: Node, away: Node] {
+    const scene = new Scene(kind);
+    const [ann, away] = [scene.node("ann", {}, false, heap), scene.node("away")];
+    scene.write(away, "old");
+    scene.compare(ann, away);
+    scene.delete(ann, "old");
+    deploy(scene, 1, ann);
+    ann.store.map.noteSeen(Array.from({ length: writers }, (_, i) => [`earlier ${i}`, [1, 1]]));
+    scene.pass(3, ann);
+    return [scene, ann, away];
+  }
+
+  test("a value that may have been deleted is kept and reported", () => {
+    const [scene, ann, away] = afterDeletion(30);
+    for (let i = 0; i < 2; i++) scene.compare(away, ann);
+    expect([keysOf(ann), reportsOf(scene)]).toEqual([["old", "version"], 1]);
+  });
+
+  test.each([
+    ["forgotten by its source", 30, 20],
+    ["omitted from the copy", 600, 1000],
+  ])("a new replica reports the old snapshot of a writer that was %s", (_how, writers, room) => {
+    const [scene, ann, away] = afterDeletion(writers, heapFor(room));
+    const restarted = scene.node("restarted", {}, true);
+    scene.compare(restarted, ann);
+    expect(reportsOf(scene)).toBe(0);
+    scene.load(restarted, snapshotOf(away));
+    expect([keysOf(restarted), reportsOf(scene)]).toEqual([["old", "version"], 1]);
+  });
+
+  test("a newer snapshot reports the values of an old snapshot that was loaded first", () => {
+    const [scene, ann, away] = afterDeletion(30);
+    const restarted = scene.node("restarted", {}, true);
+    scene.compare(restarted, away);
+    scene.load(restarted, snapshotOf(ann));
+    expect([keysOf(restarted), reportsOf(scene)]).toEqual([["old", "version"], 1]);
+  });
+
+  test("a write after the last forgotten deletion is not reported, however old it is", () => {
+    const [scene, ann] = afterDeletion(30);
+    const bob = scene.node("bob");
+    scene.write(bob, "only copy");
+    scene.pass(3, ann);
+    deploy(scene, 2, ann);
+    scene.compare(bob, ann);
+    expect([keysOf(ann), reportsOf(scene)]).toEqual([["only copy", "version"], 0]);
+  });
+
+  test("a short partition is not reported, although tombstones are removed early", () => {
+    const [scene, ann] = afterDeletion(30);
+    const bob = scene.node("bob");
+    scene.write(bob, "before");
+    scene.compare(bob, ann);
+    scene.write(bob, "during");
+    deploy(scene, 5, ann);
+    scene.delete(ann, "version");
+    scene.now += 60_000;
+    ann.store.forget(scene.turn, scene.turn.wallMs);
+    expect(ann.store.map.tombstones).toBe(0);
+    ann.store.takeRows(bob.store.map.rowsAt("during"), scene.turn);
+    expect([keysOf(ann), reportsOf(scene)]).toEqual([["before", "during"], 0]);
+  });
+
+  test("copies and restarts of a map with too many writers are not reported", () => {
+    const [scene, ann] = afterDeletion(30);
+    for (let i = 0; i < 200; i++) {
+      const writer = scene.node(`writer ${i}`);
+      scene.write(writer, `key ${i}`);
+      ann.store.take(writer.store.map.delta(), scene.turn);
+    }
+    scene.delete(ann, "version");
+    scene.pass(3, ann);
+    const start = (name: string): Node => scene.node(name, { maxReplicas: 50 }, true);
+    const [copy, alone, second] = [start("copy"), start("alone"), start("second")];
+    scene.compare(copy, ann);
+    scene.load(alone, snapshotOf(ann));
+    scene.compare(second, alone);
+    scene.load(second, snapshotOf(copy));
+    scene.compare(second, ann);
+    expect([keysOf(second).length, reportsOf(scene)]).toEqual([200, 0]);
   });
 });
 

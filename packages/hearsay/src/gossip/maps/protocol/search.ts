@@ -38,6 +38,11 @@ export class Search {
     return this.searching.size;
   }
 
+  /** Whether the store does not have a complete copy yet, and still expects one. @internal */
+  get isFirstCopy(): boolean {
+    return this.isActive && !this.hasInherited;
+  }
+
   get hasEndedWithoutGap(): boolean {
     return this.isWanted && !this.isActive && this.gap === undefined;
   }

@@ -32,6 +32,7 @@ import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, SavedContents } from "./map-events.ts";
 import type { MapBudget } from "./map-budget.ts";
 import type { Search } from "./search.ts";
+import type { UnjudgedRows } from "./unjudged-rows.ts";
 
 /** The parts of a store that loading uses. */
 export interface LoadingStore {
@@ -44,12 +45,13 @@ export interface LoadingStore {
   readonly compaction: CounterCompaction | undefined;
   readonly clock: HybridClock;
   readonly unreplicated: UnreplicatedWrites;
+  readonly unjudged: UnjudgedRows;
   /** Sets the number of bytes that count against the memory limits. */
   hold(bytes: number): void;
   changes(): number;
   clusterMs(turn: StoreTurn): number;
   /** Merges rows regardless of the memory limits, and returns whether any row was new. */
-  merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean;
+  merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn, isFirstCopy: boolean): boolean;
   changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
@@ -233,6 +235,7 @@ export class SnapshotLoading {
     const isLast = loaded.pages.length === 0;
     this.#release(loaded, given);
     if (isLast) loaded.phase = "checking";
+    const { isFirstCopy } = store.search;
     if (isLast && loaded.endsSearch) store.search.end();
     const { horizonMs } = store.forgetting;
     const nowMs = store.clusterMs(turn);
@@ -240,7 +243,7 @@ export class SnapshotLoading {
     const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
     const [changes, refusals] = [store.changes(), map.refusals];
     const context = isLast && !loaded.hasRefused ? loaded.context : [];
-    if (store.merge(alive, context, turn)) store.unreplicated.accept(turn.now);
+    if (store.merge(alive, context, turn, isFirstCopy)) store.unreplicated.accept(turn.now);
     loaded.hasRefused ||= map.refusals !== refusals;
     loaded.ownChanges += store.changes() - changes;
   }
@@ -271,6 +274,8 @@ export class SnapshotLoading {
       const isOld = !clock.isRecent(row.order, forgetting.horizonMs, nowMs);
       return isOld && seen.has(row.replica, row.number) && !hasDot(loaded.dots, row);
     });
+    if (store.unjudged.among(rows, seen).some((row) => !hasDot(loaded.dots, row)))
+      turn.notify<MapEvent>({ type: "mapUnjudged", map: store.name });
     if (revived.length > 0) {
       for (const row of revived) map.deleteAgain(row, nowMs);
       store.changed([...new Set(revived.map(({ key }) => key))], turn);

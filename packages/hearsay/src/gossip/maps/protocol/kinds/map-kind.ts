@@ -16,6 +16,7 @@ import type {
   Delta,
   DeltaCrdt,
   DotRuns,
+  DotSet,
   HybridClock,
   Refusals,
   Row,
@@ -67,6 +68,10 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   noteSeen(context: DotRuns): void;
   /** @internal Marks the writer of a replaced or deleted row as recent. */
   renewWriter(row: Row<V>): void;
+  /** @internal The record of seen writes. */
+  readonly seenWrites: Pick<DotSet, "has" | "highest" | "replicas">;
+  /** @internal Raises the only number of a pinned name in that record to at least `number`. */
+  pin(name: string, number: number): void;
   /** Whether this replica has seen a write. */
   hasSeen(replica: string, number: number): boolean;
   /**
