@@ -103,6 +103,12 @@ export class DotSet {
     return this.#lists.get(replica)?.has(number) ?? false;
   }
 
+  /** @internal Whether the set has this dot, and all earlier dots of its replica. */
+  hasAllUpTo({ replica, number }: Dot): boolean {
+    const [first, last = 0] = this.#lists.get(replica)?.runs ?? [];
+    return first === 1 && last >= number;
+  }
+
   /** Whether this set has every dot of the other set. */
   covers(other: DotSet): boolean {
     for (const [replica, { runs }] of other.#lists) {

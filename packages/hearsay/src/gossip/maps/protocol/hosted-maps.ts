@@ -15,6 +15,7 @@ import type { KindNames } from "./kinds/map-kind.ts";
 import { LoopLag } from "./loop-lag.ts";
 import { mutationOf } from "./map-host.ts";
 import type { MapHost } from "./map-host.ts";
+import { PastWriters } from "./past-writers.ts";
 import { isReplicaDetached } from "./replica.ts";
 import type { ReplicaReference } from "./replica.ts";
 
@@ -83,7 +84,7 @@ export class HostedMaps {
 
   constructor(host: MapHost, options: HostedMapsOptions) {
     this.#host = host;
-    this.#options = options;
+    this.#options = { ...options, pastWriters: new PastWriters() };
     this.#lag = new LoopLag(
       host,
       () =>

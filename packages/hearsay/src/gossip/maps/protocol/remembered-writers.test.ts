@@ -6,7 +6,7 @@ import type { MapKind } from "./kinds/map-kind.ts";
 import { MapMemory, MIN_WRITERS } from "./map-budget.ts";
 import { indexMapSnapshot, readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 import { hasCheckpoint } from "./map-store.ts";
-import { Scene } from "./test/scene.ts";
+import { rowsOf, Scene } from "./test/scene.ts";
 import type { Heap, Node } from "./test/scene.ts";
 
 /** An eighth of the limit has room for this many writers of 320 bytes. */
@@ -69,6 +69,33 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))("%s", (_, ki
     for (let i = 0; i < 2; i++) scene.compare(away, ann);
     expect([[...ann.store.keys()], [...away.store.keys()]]).toEqual([["version"], ["version"]]);
     expect(reportsOf(scene)).toBe(0);
+  });
+
+  test("a reopened store continues as the same writer", () => {
+    const scene = new Scene(kind);
+    const ann = scene.node("ann");
+    let bob = scene.node("bob");
+    for (let i = 0; i < 6; i++) {
+      scene.compare(bob, ann);
+      if (i !== 2) scene.write(bob, `key ${i}`);
+      scene.compare(bob, ann);
+      bob = scene.reopened(bob, `bob ${i}`);
+    }
+    expect(ann.store.map.context()).toEqual([["bob", [1, 5]]]);
+  });
+
+  test("a reopened store that writes before its first copy repeats no number", () => {
+    const scene = new Scene(kind);
+    const [ann, bob] = [scene.node("ann"), scene.node("bob")];
+    scene.write(bob, "first");
+    scene.compare(bob, ann);
+    scene.pass(3, ann);
+    const again = scene.reopened(bob, "again");
+    scene.write(again, "second");
+    expect(again.store.map.hasSeen("bob", 1)).toBe(false);
+    const second = kind.label === "last-writer-wins" ? "second bob 2" : "second again 1";
+    scene.compare(again, ann);
+    expect(rowsOf(ann)).toEqual(["first bob 1", second]);
   });
 
   /** Ann deletes a key that the other replica has, and then forgets its tombstone. */
@@ -136,7 +163,7 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))("%s", (_, ki
   });
 
   test("copies and restarts of a map with too many writers are not reported", () => {
-    const [scene, ann] = afterDeletion(30);
+    const [scene, ann] = afterDeletion(200, heapFor(150));
     for (let i = 0; i < 200; i++) {
       const writer = scene.node(`writer ${i}`);
       scene.write(writer, `key ${i}`);
@@ -144,7 +171,7 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))("%s", (_, ki
     }
     scene.delete(ann, "version");
     scene.pass(3, ann);
-    const start = (name: string): Node => scene.node(name, { maxReplicas: 50 }, true);
+    const start = (name: string): Node => scene.node(name, {}, true, heapFor(150));
     const [copy, alone, second] = [start("copy"), start("alone"), start("second")];
     scene.compare(copy, ann);
     scene.load(alone, snapshotOf(ann));

@@ -15,6 +15,7 @@ import type {
   CrdtOptions,
   Delta,
   DeltaCrdt,
+  Dot,
   DotRuns,
   DotSet,
   HybridClock,
@@ -34,6 +35,10 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly refusals: Refusals;
   /** @internal The replica id that this replica uses in the dots of its next writes. */
   writer: string;
+  /** @internal The last write of an earlier store, after which that writer's numbers continue. */
+  earlierWrite: Dot | undefined;
+  /** @internal The sequence number of the last write of `writer`, or 0. */
+  readonly lastNumber: number;
   /** Whether a counter has a sum other than 0. @default the type is not a counter */
   readonly hasValues?: boolean;
   /** The number of tombstones. */
@@ -69,7 +74,7 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   /** @internal Marks the writer of a replaced or deleted row as recent. */
   renewWriter(row: Row<V>): void;
   /** @internal The record of seen writes. */
-  readonly seenWrites: Pick<DotSet, "has" | "highest" | "replicas">;
+  readonly seenWrites: Pick<DotSet, "has" | "hasAllUpTo" | "highest" | "replicas">;
   /** @internal Raises the only number of a pinned name in that record to at least `number`. */
   pin(name: string, number: number): void;
   /** Whether this replica has seen a write. */

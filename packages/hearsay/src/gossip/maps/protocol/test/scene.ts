@@ -78,6 +78,15 @@ export class Scene {
     return { store, comparison: new RowComparison(name, store), offMs: 0, time };
   }
 
+  /** The next store of a node that has closed its store. */
+  reopened({ store: old }: Node, name: string): Node {
+    const { lastWrite } = old;
+    const options = { ...STORE_CONFIG, replica: name, limits: old.map.limits };
+    const all = { ...options, ...(lastWrite && { earlierWrite: lastWrite }) };
+    const store = new MapStore("map", this.#kind, all, name);
+    return { store, comparison: new RowComparison(name, store), offMs: 0 };
+  }
+
   write(node: Node, key: string, bytes = 100): void {
     const mutation: MapMutation =
       this.#kind.label === "counter"
