@@ -152,6 +152,26 @@ test("a gossip node destroys a map, including the writes behind a partition", as
   });
 });
 
+test("a gossip node that has needed the room of a destroyed map still deletes its writes", async () => {
+  const cluster = smallCluster("createGossip");
+  await cluster.run(async () => {
+    const [a, b] = await pair(cluster);
+    for (const node of [a, b]) node.on("trouble", () => {});
+    await Promise.all([a.map("x").ready(), b.map("x").ready()]);
+    cluster.partition(["a"], ["b"]);
+    await b.map("x").set("unseen", 1);
+    await cluster.sleep("20s");
+    await a.map("x").destroy();
+    for (let batch = 0; batch < 20; batch++) {
+      await a.map(`batch ${batch}`).ready();
+      await a.map(`batch ${batch}`).destroy();
+    }
+    cluster.repair();
+    await cluster.sleep("2m");
+    expect(b.map("x").size).toBe(0);
+  });
+});
+
 test.each([
   ["createGossip", "clear", {}],
   ["createGossip", "destroy", {}],

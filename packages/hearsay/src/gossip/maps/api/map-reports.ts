@@ -3,7 +3,13 @@
  * events.
  * @module
  */
-import { HearsayError, later, LazyMap, LazySet, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
+import {
+  HearsayError,
+  later,
+  LazyMap,
+  LazySet,
+  REPORT_INTERVAL_MS,
+} from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { IncompleteReason } from "../../anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../protocol/index.ts";

@@ -4,8 +4,9 @@
  *     ── deleted wherever they appear ──┬── the name's next use ──▶ stamps
  *                                     marker
  *
- * The _marker_ is an ordinary tombstone, so it is replicated, saved and garbage-collected like any
- * other. Its writer's name distinguishes it from an application's deletion of the same key.
+ * The _marker_ is an ordinary tombstone, so it is replicated and saved like any other, but it is
+ * never garbage-collected early. Its writer's name distinguishes it from an application's deletion
+ * of the same key.
  * @see docs/protocols/maps.md#destruction
  * @module
  */
@@ -32,6 +33,15 @@ const MARKER_KEY = "\u007F";
 /** No replica id starts with this character. */
 const MARKER_WRITER = "!";
 
+export function isMarker({ key, replica }: Row<unknown>): boolean {
+  return key === MARKER_KEY && replica.startsWith(MARKER_WRITER);
+}
+
+/** Returns the markers of a map or set. Only concurrent calls of `destroy` leave several. */
+export function markersOf(map: { rowsAt(key: string): readonly Row<unknown>[] }): Row<unknown>[] {
+  return map.rowsAt(MARKER_KEY).filter(isMarker);
+}
+
 /** @param liveKeys returns the keys that have a value */
 export function keyDestruction<C>(
   liveKeys: (map: C) => Iterable<string>,
@@ -39,7 +49,7 @@ export function keyDestruction<C>(
 ): Destruction<C> {
   const sweep = (store: C, changed: readonly string[], nowMs: number): readonly string[] => {
     const map = store as KeyedMap;
-    const before = map.tombstones === 0 ? 0 : destroyedBefore(map.rowsAt(MARKER_KEY));
+    const before = map.tombstones === 0 ? 0 : destroyedBefore(markersOf(map));
     if (before === 0) return changed;
     const keys = new Set(changed);
     for (const key of keys.has(MARKER_KEY) ? [...liveKeys(store)] : changed) {
@@ -72,10 +82,9 @@ export function keyDestruction<C>(
  * Returns the stamp of the latest marker, or 0. A marker from the future counts from its arrival,
  * because it would otherwise delete new writes until the clocks had caught up.
  */
-function destroyedBefore(rows: readonly Row<unknown>[]): number {
+function destroyedBefore(markers: readonly Row<unknown>[]): number {
   let before = 0;
-  for (const { replica, order, arrived } of rows) {
-    if (!replica.startsWith(MARKER_WRITER)) continue;
+  for (const { order, arrived } of markers) {
     before = Math.max(before, arrived === undefined ? order : Math.min(order, stampOf(arrived)));
   }
   return before;

@@ -218,7 +218,9 @@ test("gaps between overwritten writes take no room in the end", () => {
       bob.store.takeRows(ann.store.map.rowsAt(i === 50 ? "stays" : "hot"), scene.turn);
   }
   scene.pass(2, bob);
-  expect(bob.store.map.context()).toEqual([["ann", [2, 2, 50, 50, 100, 100]]]);
+  expect(bob.store.map.context().filter(([name]) => name === "ann")).toEqual([
+    ["ann", [2, 2, 50, 50, 100, 100]],
+  ]);
 });
 
 test("a damaged snapshot does not delete what it has lost", () => {

@@ -10,6 +10,7 @@
 export { hasCheckpoint, writeAgreedRows } from "./map-store.ts";
 export { sumOf } from "./addition.ts";
 export { replicaOfSum } from "./counter/sum-names.ts";
+export { markersOf } from "./destruction.ts";
 export { kindOf } from "./kinds/kinds.ts";
 export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
 export { LAST_WRITER } from "./kinds/last-writer.ts";

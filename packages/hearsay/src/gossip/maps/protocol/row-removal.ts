@@ -11,6 +11,7 @@
  */
 import { PackedRows } from "../../crdt/index.ts";
 import type { Row } from "../../crdt/index.ts";
+import { isMarker, markersOf } from "./destruction.ts";
 import { Disposal } from "./disposal.ts";
 import { hasExpired, KeyExpiries, SlotExpiries } from "./expiries.ts";
 import type { Expiries } from "./expiries.ts";
@@ -97,10 +98,19 @@ export class RowRemoval {
     const isTooMany = this.keysToSweep === 0 && map.tombstones > map.limits.maxEntries;
     const early = isTooMany ? Math.max(earlyMs, map.middleDeletionMs(nowMs)) : earlyMs;
     if (early > 0) this.#forgetting.forgetEarly(early, nowMs);
-    if (!this.#forgetting.advance(nowMs)) return;
+    const hasAdvanced = this.#forgetting.advance(nowMs);
+    const markerKey = this.#sparedKey;
+    if (markerKey !== undefined) map.forget(this.#forgetting.dueMs, nowMs, [markerKey]);
+    if (!hasAdvanced) return;
     this.keysToSweep = map.tombstoneKeys?.size ?? 0;
     this.#sweep(nowMs);
     if (isSynchronized) map.tidySeen();
+  }
+
+  /** The key of a destroyed map's marker, while the sweep removes tombstones early. */
+  get #sparedKey(): string | undefined {
+    const { beforeMs, dueMs } = this.#forgetting;
+    return beforeMs > dueMs ? markersOf(this.#map)[0]?.key : undefined;
   }
 
   /**
@@ -108,14 +118,16 @@ export class RowRemoval {
    */
   #sweep(nowMs: number): void {
     const queue = this.#map.tombstoneKeys;
-    if (queue === undefined || queue.size <= SWEEP_STEP_KEYS) {
+    const spared = this.#sparedKey;
+    if (queue === undefined || (queue.size <= SWEEP_STEP_KEYS && spared === undefined)) {
       this.keysToSweep = 0;
       return void this.#map.forget(this.#forgetting.beforeMs, nowMs);
     }
     const keys: string[] = [];
     for (const key of queue) if (keys.push(key) === SWEEP_STEP_KEYS) break;
     this.keysToSweep = Math.max(0, this.keysToSweep - SWEEP_STEP_KEYS);
-    this.#map.forget(this.#forgetting.beforeMs, nowMs, keys);
+    const swept = keys.filter((key) => key !== spared);
+    this.#map.forget(this.#forgetting.beforeMs, nowMs, swept);
     this.requeue(keys);
   }
 
@@ -153,8 +165,9 @@ export class RowRemoval {
    */
   withoutDeleted(rows: readonly Row<unknown>[], nowMs: number, expiryMs: number): Row<unknown>[] {
     const map = this.#map;
-    const { beforeMs, horizonMs } = this.#forgetting;
+    const { beforeMs, dueMs, horizonMs } = this.#forgetting;
     return this.withoutExpired(rows, expiryMs).filter((row) => {
+      if (isMarker(row) && beforeMs > dueMs && !map.isForgotten(row, dueMs, nowMs)) return true;
       // If the clocks differ by more than `forgetAfterMs`, a new tombstone can look old enough to
       // be garbage-collected.
       if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);

@@ -51,7 +51,12 @@ export interface LoadingStore {
   changes(): number;
   clusterMs(turn: StoreTurn): number;
   /** Merges rows regardless of the memory limits, and returns whether any row was new. */
-  merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn, isFirstCopy: boolean): boolean;
+  merge(
+    rows: readonly Row<unknown>[],
+    context: DotRuns,
+    turn: StoreTurn,
+    isFirstCopy: boolean,
+  ): boolean;
   changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
