@@ -86,10 +86,11 @@ function* rowsOf({ map }: MapStore): Iterable<Row<unknown>> {
 /**
  * In a cache, the floor also covers the tombstones that earlier replicas have garbage-collected.
  */
-function seenBy({ map, budget, forgetting }: MapStore): Parameters<typeof basePieces>[1] {
+function seenBy(store: MapStore): Parameters<typeof basePieces>[1] {
+  const { map, budget, forgetting, unjudged } = store;
   const inherited = budget.cacheBytes === undefined ? 0 : stampOf(forgetting.earlyHorizonMs - 1);
   // This form of the context lists the oldest writer first, which a full record drops first.
-  const context = map.seenWithin(Infinity);
+  const context = unjudged.contextWithin(Infinity);
   return { context, floor: Math.max(map.forgottenOrder, Math.floor(inherited)) };
 }
 

@@ -106,7 +106,7 @@ describe.each(WITH_KEYS.map((kind) => [kind.label, kind] as const))("%s", (_, ki
     scene.compare(ann, away);
     scene.delete(ann, "old");
     deploy(scene, 1, ann);
-    ann.store.map.noteSeen(Array.from({ length: writers }, (_, i) => [`earlier ${i}`, [1, 1]]));
+    ann.store.map.noteSeen(Array.from({ length: writers }, (_none, i) => [`earlier ${i}`, [1, 1]]));
     scene.pass(3, ann);
     return [scene, ann, away];
   }
@@ -246,4 +246,14 @@ test("a counter remembers the writers of all its sums", () => {
     ann.store.take(writer.store.map.delta(), scene.turn);
   }
   expect(writersOf(ann)).toHaveLength(30);
+});
+
+test("the first write of a replica with a full record leaves its snapshot readable", () => {
+  const scene = new Scene();
+  const ann = scene.node("ann", { maxReplicas: 8 });
+  deploy(scene, 20, ann);
+  scene.write(ann, "own");
+  const bytes = Buffer.concat([...writeMapSnapshot(ann.store, 0)]);
+  const { damage, saved } = readMapSnapshot(ann.store, bytes);
+  expect([damage, saved.context.length]).toEqual([undefined, 8]);
 });

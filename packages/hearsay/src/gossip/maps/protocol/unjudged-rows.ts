@@ -53,13 +53,18 @@ export class UnjudgedRows {
     for (const [name] of context) if (name === WRITERS || name === TOMBSTONES) map.pin(name, 1);
   }
 
-  /** Returns as much of the record as fits. Its receiver counts the rest as forgotten. */
+  /**
+   * Returns as much of the record as fits. Its receiver counts the rest as forgotten. Local writes
+   * can take the record beyond `maxReplicas` until the next merge, and no reader would accept that.
+   */
   contextWithin(maxBytes: number): DotRuns {
     const { map } = this.#parts;
-    const context = map.seenWithin(maxBytes);
+    const { maxReplicas } = map.limits;
+    const context = map.seenWithin(maxBytes).slice(-maxReplicas);
     if (context.length === map.seenWrites.replicas || maxBytes < TIME_BYTES) return context;
     const rest = map.seenWithin(maxBytes - TIME_BYTES).filter(([name]) => name !== WRITERS);
-    return [...rest, [WRITERS, [this.#latestMs, this.#latestMs]]];
+    const time = [WRITERS, [this.#latestMs, this.#latestMs]] as const;
+    return [...rest, time].slice(-maxReplicas);
   }
 
   /** Returns the values that a replica with the record `seen` may have deleted. */
