@@ -89,8 +89,8 @@ async function replaceAll(story, { old, today }) {
  */
 async function flow(story) {
   await story.all(async ({ name, call }) => {
-    // Send a request to every member first, because a member's very first request to a leaving
-    // member may be lost (docs/guarantees.md#requests).
+    // Send a request to every member first, because a node of 0.8 can lose its first request to a
+    // leaving member (docs/internals/messaging.md#closing).
     await story.all((other) => call("requestTo", other.name, "echo"));
     const { done: before } = await call("traffic");
     const stalled = async () => {
