@@ -1,4 +1,4 @@
-/** A gossip node returns after the others have forgotten their tombstones. */
+/** A node returns after the others have forgotten their tombstones. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -54,5 +54,35 @@ test("a returning node keeps its old keys if the other replicas have crashed", a
     await cluster.sleep("2m");
     for (const node of [restarted, away])
       expect([...node.map("m").keys()].sort()).toEqual(["old", "only copy"]);
+  });
+});
+
+test("a key that returns because its writer was forgotten is reported", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const maps = { forgetAfterMs: 20_000, limits: { maxReplicas: 4 }, snapshots: "data" };
+  const options = { seeds: ["a"], maps };
+  const reports: string[] = [];
+  async function launch(name: string) {
+    const node = await cluster.launch({ name, ...options });
+    node.on("trouble", ({ error }) => void reports.push(`${name} ${error.code}`));
+    await node.map("m").ready();
+    return node;
+  }
+  await cluster.run(async () => {
+    const [a, away] = [await launch("a"), await launch("away")];
+    await away.map("m").set("old", 1, { copies: 1 });
+    await away.close();
+    await a.map("m").delete("old");
+    for (let version = 0; version < 5; version++) {
+      const node = await launch(`process ${version}`);
+      await node.map("m").set("version", version);
+      await node.close();
+    }
+    await cluster.sleep("1m");
+    expect(reports).toEqual([]);
+    await launch("away");
+    await cluster.sleep("10s");
+    expect(a.map("m").get("old")).toBe(1);
+    expect(reports.toSorted()).toEqual(["a ERR_SEPARATED", "away ERR_SEPARATED"]);
   });
 });
