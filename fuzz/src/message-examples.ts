@@ -150,6 +150,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   pruneStream: { id: 7 },
   streamMulticast: { stream, head: 3, number: 3, ageMs: 5, id: 1, reach: 1 << 30 },
   streamAck: { id: 1 },
+  streamDeclined: { id: 7 },
   readersBehind: { topic: "t", isAny: true, isAll: false },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };

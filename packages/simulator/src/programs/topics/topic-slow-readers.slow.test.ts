@@ -10,6 +10,8 @@ const BYTES = 100_000;
 const COUNT = 1000;
 const STYLES = ["for await", "handler"] as const;
 
+type Style = (typeof STYLES)[number];
+
 function play(size: number, scene: (cluster: VirtualCluster, nodes: HearsayNode[]) => unknown) {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 5] } });
   const names = Array.from({ length: size }, (_, i) => `n${i}`);
@@ -31,11 +33,7 @@ function storeOf(cluster: VirtualCluster, ms: number): () => Promise<void> {
   };
 }
 
-async function read(
-  topic: ReturnType<typeof open>,
-  style: (typeof STYLES)[number],
-  store?: () => Promise<unknown>,
-) {
+async function read(topic: ReturnType<typeof open>, style: Style, store?: () => Promise<unknown>) {
   const counts = { got: 0, missed: 0, hops: 0 };
   const onMissed = ({ count }: { count: number }) => void (counts.missed += count);
   const handle = async ({ hops }: { hops: number }) => {
@@ -96,6 +94,70 @@ test("a slow reader behind relays loses nothing from several publishers", () =>
     await settled(cluster, [slow], 800);
     expect(slow.hops).toBeGreaterThan(1);
     expect([slow, ...readers].filter(({ missed }) => missed > 0)).toEqual([]);
+  }));
+
+const isDeclining = (node: HearsayNode) => (node.stats().drops["declined"] ?? 0) > 0;
+
+/** Starts a slow and a fast reader on the first node, and publishes 96 MB on the other nodes. */
+async function overfill(
+  cluster: VirtualCluster,
+  [to, ...from]: HearsayNode[],
+  style: Style,
+  store = storeOf(cluster, 200),
+) {
+  const slow = await read(open(to!), style, store);
+  const fast = await read(open(to!), style);
+  await Promise.all(from.map((node) => publish(open(node), 96 / from.length, 1_000_000)));
+  await cluster.until(() => isDeclining(to!));
+  return { slow, fast };
+}
+
+test("a slow reader loses nothing from many publishers", () =>
+  play(49, async (cluster, nodes) => {
+    const { slow, fast } = await overfill(cluster, nodes, "handler");
+    // The declined messages leave the logs, and the reader's process is paused meanwhile.
+    cluster.pause(nodes[0]!);
+    for (const node of nodes.slice(1, 3)) await publish(open(node, {}, "other"), 20, 1_000_000);
+    await cluster.sleep("2s");
+    cluster.resume(nodes[0]!);
+    let most = 0;
+    await cluster.until(
+      () => {
+        most = Math.max(most, fast.got - slow.got);
+        return slow.got + slow.missed === 96;
+      },
+      { within: "1m" },
+    );
+    expect([slow.missed, fast.missed, fast.got]).toEqual([0, 0, 96]);
+    expect(most).toBeLessThan(56);
+  }));
+
+test("a slow reader loses nothing from many publishers that close the topic and exit", () =>
+  play(49, async (cluster, nodes) => {
+    const { slow } = await overfill(cluster, nodes, "for await");
+    await Promise.all(
+      nodes.slice(1).map((node) =>
+        open(node)
+          .close()
+          .then(() => node.stop()),
+      ),
+    );
+    await settled(cluster, [slow], 96);
+    expect(slow.missed).toBe(0);
+  }));
+
+test("a full reader costs the other readers nothing when its publishers shut down", () =>
+  play(49, async (cluster, nodes) => {
+    const { slow, fast } = await overfill(cluster, nodes, "handler", storeOf(cluster, 4000));
+    await Promise.all(nodes.slice(1).map((node) => node.close()));
+    expect(fast).toMatchObject({ got: 96, missed: 0 });
+    await settled(cluster, [slow], 96);
+  }));
+
+test("a full reader that hangs delays the other readers by 5 s", () =>
+  play(49, async (cluster, nodes) => {
+    const { fast } = await overfill(cluster, nodes, "handler", () => new Promise(() => {}));
+    await cluster.until(() => fast.got === 96, { within: "6s" });
   }));
 
 test("a reader that finishes a message every 4 s is waited for", () =>

@@ -238,8 +238,8 @@ export class Topics implements Subsystem, TopicOwner {
     this.#undeclared.add(name);
   }
 
-  onReaders(topic: string, behind: ReadersBehind): void {
-    this.publications.command({ type: "readers", topic, behind });
+  onReaders(topic: string, behind: ReadersBehind, isFull: boolean): void {
+    this.publications.command({ type: "readers", topic, behind, isFull });
   }
 
   closeTopic(name: string): Promise<void> {

@@ -177,6 +177,14 @@ export class EagerPush {
     stream.feeds = stream.feeds.filter((feed) => feed.isTree || feed.peer !== peer);
   }
 
+  /** Announces the pending batches of an edge instead of sending them to a peer that is full. */
+  onDeclined(stream: TopicStream, peer: PeerId, context: PubSubContext): void {
+    const feed = feedOf(stream, peer);
+    if (feed === undefined || feed.next > stream.head) return;
+    feed.next = stream.head + 1;
+    this.announce(stream, peer, 0, context);
+  }
+
   /**
    * Sends the pending batches of one edge. Returns the last batch message that was sent, or
    * `shared` if none was sent.
@@ -240,5 +248,6 @@ function messageOf(
     payloads: payloadsOf(batch),
     trace: batch.trace,
     isUnpaced: stream.isPaced ? undefined : true,
+    isHeld: batch.isHeld || undefined,
   };
 }

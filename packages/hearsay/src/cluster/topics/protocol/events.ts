@@ -30,8 +30,7 @@ export type PubSubCommand =
   /** Starts the guarantee of delivery on a node without members, whose `ready()` has resolved. */
   | { readonly type: "readyAlone"; readonly topic: string }
   | PublishBatch
-  /** Asks the publishers to wait for this node's readers, or to continue. Repeat it every second. */
-  | { readonly type: "readers"; readonly topic: string; readonly behind: ReadersBehind }
+  | ReadersCommand
   /** Reports that a message has arrived outside its stream: by flood, rumor or mail. */
   | ({ readonly type: "arrived"; readonly topic: string; readonly number: number } & TopicOrigin)
   /**
@@ -44,6 +43,15 @@ export type PubSubCommand =
    * `streamsHandedOver` reports completion.
    */
   | { readonly type: "handOver"; readonly topic: string | undefined; readonly ticket: number };
+
+/** Asks the publishers to wait for this node's readers, or to continue. Repeat it every second. */
+export interface ReadersCommand {
+  readonly type: "readers";
+  readonly topic: string;
+  readonly behind: ReadersBehind;
+  /** Whether a reader has no room for the messages that are in flight. @default false */
+  readonly isFull?: boolean;
+}
 
 export interface PublishBatch extends TopicMessages, Traced {
   readonly type: "publish";

@@ -8,11 +8,12 @@
  *
  * The publisher knows which batches it has not yet sent to a direct receiver. It cannot see what
  * the subscribers behind a relay lack, so it asks them with a multicast, which bypasses paused
- * members.
+ * members. The same multicast confirms the batches that a subscriber may decline.
  * @module
  */
 import type { DirectoryView } from "../../../core/kernel/index.ts";
 import type { Pace } from "../../../gossip/topic/protocol/pace.ts";
+import type { PublishBatch } from "./events.ts";
 import type { StreamHandOvers } from "./hand-overs.ts";
 import { SEND_QUEUE_BYTES } from "./send-queues.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
@@ -22,6 +23,14 @@ import type { KeptBatch, TopicStream } from "./stream.ts";
 import { isFlatGroup } from "./streams.ts";
 import type { BatchHolder, TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
+
+/**
+ * The bytes of a stream in its publisher's log that subscribers accept even if a reader is full.
+ * Each message counts as 256 bytes plus its payload. Further messages can be declined, so they need
+ * a confirmation. A full reader has room for these bytes from 2,048 publishers.
+ */
+const FREE_CREDIT_BYTES: number = 8 << 10;
+const MESSAGE_BYTES = 256;
 
 export class FlowControl implements BatchHolder {
   readonly #streams: TopicStreams;
@@ -52,6 +61,7 @@ export class FlowControl implements BatchHolder {
     if (this.#streams.holdsTooMuch && this.#mayHold(topic)) return true;
     const stream = this.#streams.topic(topic)?.own;
     if (stream === undefined) return false;
+    if (this.#streams.holdsTwoLogs && this.#handOvers.isConfirming(stream)) return true;
     if (pace === "slowest" && this.#streams.holdsTooMuchOf(stream)) return true;
     let isBehind = false;
     let isReady = pace === "fastest" && this.#isReadHere(stream);
@@ -81,16 +91,20 @@ export class FlowControl implements BatchHolder {
     });
   }
 
+  /** Returns whether this node promises to hold a new batch for a subscriber that declines it. */
+  promisesToHold(stream: TopicStream, { count, payloads }: PublishBatch): boolean {
+    if (!stream.isPaced || payloads === undefined) return false;
+    const messages = stream.head - stream.floor + count;
+    return stream.bytes + payloads.length + MESSAGE_BYTES * messages > FREE_CREDIT_BYTES;
+  }
+
   mustHold(batch: KeptBatch, context: PubSubContext): boolean {
     const { stream, position } = batch;
     const { isPaced, feeds } = stream;
     const isNew = isRecent(batch, context.now);
     // A small stream needs no multicast for old batches: they fit into the relays' send queues.
     const mayLag = isNew || (isPaced && stream.bytes > SEND_QUEUE_BYTES);
-    if (mayLag && position > stream.confirmed && feeds.some(isRelay)) {
-      this.#handOvers.confirm(stream, context);
-      return true;
-    }
+    if (mayLag && feeds.some(isRelay) && this.#awaitsConfirmation(batch, context)) return true;
     if (!isPaced && !isNew) {
       // Only the fastest subscriber is still waited for.
       if (this.#isReadHere(stream) || feeds.some(({ next }) => next > position)) return false;
@@ -100,7 +114,22 @@ export class FlowControl implements BatchHolder {
       const state = this.#queues.stateOf(peer);
       if (state === "free" || state === "slow" || (state === "stuck" && isPaced)) return true;
     }
-    return false;
+    if (position <= stream.declined) {
+      // The lease outlasts a pause during which the multicast would bypass the subscriber.
+      return (
+        this.#readers.isAnyBehind(stream.name.topic) || this.#awaitsConfirmation(batch, context)
+      );
+    }
+    // A subscriber may still decline a batch that was sent a moment ago.
+    const mayBeDeclined = batch.isHeld && feeds.length > 0 && (isNew || stream.overdue > 0);
+    return mayBeDeclined && this.#awaitsConfirmation(batch, context);
+  }
+
+  /** Asks the subscribers to confirm a batch, unless they have confirmed it. */
+  #awaitsConfirmation(batch: KeptBatch, context: PubSubContext): boolean {
+    if (batch.position <= batch.stream.confirmed) return false;
+    this.#handOvers.confirm(batch, context);
+    return true;
   }
 
   #isReadHere(stream: TopicStream): boolean {

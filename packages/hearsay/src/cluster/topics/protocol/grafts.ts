@@ -5,8 +5,8 @@
  *     announced ── the tree delivers nothing in time ──▶ graft a source
  *     graft ────── no answer, or not in its log ───────▶ graft the next source, the publisher last
  *
- * A gap always has a timer. The last source is asked again and again, because a source can drop a
- * request without the subscriber noticing.
+ * A gap has a timer unless it is paused. The last source is asked again and again, because a source
+ * can drop a request without the subscriber noticing.
  *
  * A subscriber whose source has evicted the messages asks the publisher next, if the stream is paced.
  * Only the publisher holds messages beyond its log, and each other source would fill a slow line with
@@ -115,6 +115,8 @@ interface Gap {
    * relay must not delay the graft onto the node that has bypassed the relay.
    */
   isUrgent: boolean;
+  /** Whether no source is asked, because this node has declined the missing batches. */
+  isPaused: boolean;
   hasPublisherEnded: boolean;
   /**
    * Whether subscribers that had not announced the stream were asked since the stream last
@@ -289,6 +291,21 @@ export class Grafts {
     this.#checkWithin(name.id, NEXT_SOURCE_MS, now);
   }
 
+  /** Stops filling the gap of a stream until `resume`. The stream must have a gap. */
+  pause(stream: TopicStream, context: PubSubContext): void {
+    const gap = this.gaps.get(stream.name.id) as Gap;
+    this.prune(stream, context);
+    gap.asked = NO_PEER;
+    gap.isPaused = true;
+  }
+
+  resume(id: number, now: Instant): void {
+    const gap = this.gaps.get(id);
+    if (gap === undefined) return;
+    gap.isPaused = false;
+    this.#checkWithin(id, 0, now);
+  }
+
   forget(id: number): void {
     this.gaps.delete(id);
     this.timers.delete(id);
@@ -301,6 +318,7 @@ export class Grafts {
       const stream = this.#streams.get(id);
       const gap = this.gaps.get(id) as Gap;
       if (stream === undefined) this.forget(id);
+      else if (gap.isPaused) continue;
       else if (postpones(gap, context)) this.timers.set(id, later(context.now, ROUND_TRIP_MS));
       else if (awaitsHeld(gap, context)) {
         this.#awaitAnswer(stream, gap, context);
@@ -472,6 +490,7 @@ function newGap(waitMs: number): Gap {
     sourcelessAt: NEVER,
     postponedAt: NEVER,
     isUrgent: false,
+    isPaused: false,
     hasPublisherEnded: false,
     hasAskedAround: false,
   };

@@ -2,24 +2,24 @@
  * The hand-over of a publisher's streams, before the publisher closes a topic or shuts down.
  *
  * A session's acknowledgement does not prove that a subscriber has accepted a batch. The subscriber
- * may have dropped the batch because it followed a gap, or may have closed the topic before it
+ * may have declined it, dropped it because it followed a gap, or closed the topic before it
  * forwarded the batch. The publisher therefore sends a multicast down the tree of each stream in
  * which this can happen. A subscriber fetches the missing messages while the publisher is still
  * running, and acknowledges the multicast when it has the whole stream. Flow control uses the same
  * multicast.
  * @module
  */
-import { LazyMap, NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
-import type { DirectoryView, Peers } from "../../../core/kernel/index.ts";
+import { LazyMap, NEVER, NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE, groupTree, AckedMulticasts } from "../../../core/multicast/index.ts";
 import type { MulticastSource } from "../../../core/multicast/index.ts";
 import type { StreamsHandedOver } from "./events.ts";
 import type { Grafts } from "./grafts.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
-import { isRelay, streamEndOf } from "./stream.ts";
-import type { TopicStream } from "./stream.ts";
+import { batchAt, isRecent, isRelay, recentUntil, streamEndOf } from "./stream.ts";
+import type { KeptBatch, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext, StreamEnd } from "./wire.ts";
+import type { PubSubContext, StreamGoal } from "./wire.ts";
 
 /**
  * A stream that has not grown for this time gets no multicast, because its gaps were filled long
@@ -30,16 +30,22 @@ const QUIET_STREAM_MS = OUTAGE_MS;
 /** The multicasts that wait until this node has a stream up to a position. */
 type AwaitedHeads = readonly (readonly [multicast: number, head: number])[];
 
+interface Confirmation {
+  /** The head that the multicast asks about. */
+  readonly head: number;
+  readonly patientUntil: number;
+}
+
 export class StreamHandOvers {
-  readonly multicasts: AckedMulticasts<StreamEnd, never, PubSubContext>;
+  readonly multicasts: AckedMulticasts<StreamGoal, never, PubSubContext>;
   readonly #streams: TopicStreams;
   readonly #grafts: Grafts;
   /** The waiting multicasts, by stream id. */
   private readonly awaited = new LazyMap<number, AwaitedHeads>();
   /** The number of multicasts in flight for each `handOver` command, by ticket. */
   private readonly tickets = new LazyMap<number, number>();
-  /** The head that each multicast of `confirm` asks about, by stream id. */
-  private readonly confirming = new LazyMap<number, number>();
+  /** The multicasts of `confirm`, by stream id. */
+  private readonly confirming = new LazyMap<number, Confirmation>();
 
   constructor(
     streams: TopicStreams,
@@ -53,14 +59,16 @@ export class StreamHandOvers {
     this.multicasts = new AckedMulticasts(peers, {
       graceMs: (peer, context) => {
         const isPaced = streams.get(queues.latestStreamOf(peer))?.isPaced !== false;
-        return queues.graceMs(peer, isPaced, context);
+        const graceMs = queues.graceMs(peer, isPaced, context);
+        const directMs = this.#directUntil(peer) - (context.effects.silentSince?.(peer) ?? NEVER);
+        return directMs > (graceMs ?? 0) ? directMs : graceMs;
       },
       // A node forwards the multicast even if it has closed the topic.
       treeOf: ({ stream }) => {
         return groupTree(directory, "topic", stream.topic);
       },
-      send: (peer, id, reach, { stream, head, number, ageMs }, { effects }) => {
-        effects.post(peer, { type: "streamMulticast", stream, head, number, ageMs, id, reach });
+      send: (peer, id, reach, goal, { effects }) => {
+        effects.post(peer, { type: "streamMulticast", ...goal, id, reach });
       },
       ack: (peer, id, _findings, context) => {
         if (peer !== NO_PEER) context.effects.post(peer, { type: "streamAck", id });
@@ -73,32 +81,44 @@ export class StreamHandOvers {
   /**
    * Starts a hand-over. `streamsHandedOver` is emitted when all responsive subscribers have these
    * streams.
+   * @param isFinal whether this node is shutting down
    */
-  begin(ticket: number, own: readonly TopicStream[], context: PubSubContext): void {
+  begin(
+    ticket: number,
+    own: readonly TopicStream[],
+    isFinal: boolean,
+    context: PubSubContext,
+  ): void {
     const ends = own
-      .filter((stream) => stream.wasAnnounced || stream.feeds.some(isRelay))
-      .map((stream) => streamEndOf(stream, context.now))
-      .filter(({ ageMs }) => ageMs < QUIET_STREAM_MS);
+      .filter((stream) => mayBeDeclined(stream, context.now) || mayHaveGap(stream, context.now))
+      .map((stream) => streamEndOf(stream, context.now));
     this.tickets.set(ticket, ends.length + 1);
     const source = { peer: NO_PEER, id: ticket, reach: EVERY_ZONE };
-    for (const end of ends) this.onMulticast(source, end, context);
+    for (const end of ends) this.onMulticast(source, isFinal ? { ...end, isFinal } : end, context);
     this.#countDown(ticket, context);
   }
 
   /**
-   * Raises `stream.confirmed` to the current head, once all responsive subscribers have reached
-   * that head.
+   * Raises `confirmed` of a batch's stream to the current head, once all responsive subscribers
+   * have reached that head.
    */
-  confirm(stream: TopicStream, context: PubSubContext): void {
+  confirm(batch: KeptBatch, context: PubSubContext): void {
+    const { stream } = batch;
     const { id } = stream.name;
     if (this.confirming.has(id)) return;
-    this.confirming.set(id, stream.head);
+    // A paused member may yet decline the batch. But if it is a relay, its subtree cannot wait.
+    const patientUntil = stream.feeds.some(isRelay) ? -Infinity : recentUntil(batch);
+    this.confirming.set(id, { head: stream.head, patientUntil });
     // The stream id is negated to distinguish it from a ticket.
     const source = { peer: NO_PEER, id: -id, reach: EVERY_ZONE };
     this.onMulticast(source, streamEndOf(stream, context.now), context);
   }
 
-  onMulticast(source: MulticastSource, end: StreamEnd, context: PubSubContext): void {
+  isConfirming({ name }: TopicStream): boolean {
+    return this.confirming.has(name.id);
+  }
+
+  onMulticast(source: MulticastSource, end: StreamGoal, context: PubSubContext): void {
     const { id } = end.stream;
     const multicast = this.multicasts.begin(source, end, context);
     this.awaited.set(id, [...(this.awaited.get(id) ?? []), [multicast, end.head]]);
@@ -125,9 +145,19 @@ export class StreamHandOvers {
     for (const id of this.awaited.keys()) this.review(id, context);
   }
 
+  /** Returns until when the multicasts of `confirm` wait for a paused member. */
+  #directUntil(peer: PeerId): number {
+    let until = -Infinity;
+    for (const [id, { patientUntil }] of this.confirming) {
+      const isReceiver = this.#streams.get(id)?.feeds.some((feed) => feed.peer === peer);
+      if (isReceiver === true) until = Math.max(until, patientUntil);
+    }
+    return until;
+  }
+
   #onConfirmed(id: number): void {
     const stream = this.#streams.get(id);
-    if (stream !== undefined) stream.confirmed = this.confirming.get(id) as number;
+    if (stream !== undefined) stream.confirmed = (this.confirming.get(id) as Confirmation).head;
     this.confirming.delete(id);
   }
 
@@ -137,4 +167,16 @@ export class StreamHandOvers {
     this.tickets.delete(ticket);
     effects.notify<StreamsHandedOver>({ type: "streamsHandedOver", ticket });
   }
+}
+
+function mayHaveGap(stream: TopicStream, now: Instant): boolean {
+  if (!stream.wasAnnounced && !stream.feeds.some(isRelay)) return false;
+  return streamEndOf(stream, now).ageMs < QUIET_STREAM_MS;
+}
+
+/** Returns whether a subscriber has declined a batch, or its notice may still be in flight. */
+function mayBeDeclined(stream: TopicStream, now: Instant): boolean {
+  if (stream.declined > stream.confirmed) return true;
+  const last = stream.head > stream.floor ? batchAt(stream, stream.head) : undefined;
+  return last?.isHeld === true && isRecent(last, now);
 }

@@ -40,6 +40,7 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import type { Pace } from "../../../gossip/topic/protocol/pace.ts";
+import { DeclinedStreams } from "./declined-streams.ts";
 import { EagerPush, feedOf } from "./eager-push.ts";
 import type {
   MessagesLost,
@@ -117,6 +118,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   private readonly publishers: StreamPublishers;
   private readonly retention: StreamRetention;
   private readonly readers: SlowReaders;
+  private readonly declined: DeclinedStreams;
   private readonly expected = new ExpectedMessages();
 
   /**
@@ -151,6 +153,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.publishers = new StreamPublishers(directory);
     this.retention = new StreamRetention(streams, grafts, this.publishers, directory);
     this.readers = new SlowReaders(directory);
+    this.declined = new DeclinedStreams(streams, grafts, this.publishers, directory);
     this.#flow = new FlowControl(streams, queues, this.handOvers, directory, this.readers);
   }
 
@@ -259,9 +262,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
    */
   #trim(context: PubSubContext): void {
     const { streams, retention } = this;
-    const wasBlocked = streams.holdsTooMuch;
+    const { holdsTooMuch, holdsTwoLogs } = streams;
     streams.trim(this.#flow, context);
-    if (wasBlocked && !streams.holdsTooMuch) context.effects.notify(FREE);
+    if ((holdsTooMuch && !streams.holdsTooMuch) || (holdsTwoLogs && !streams.holdsTwoLogs)) {
+      context.effects.notify(FREE);
+    }
     if (!retention.isDue) return;
     retention.sweep((stream) => {
       this.#onSourceless(stream, this.grafts.endOf(stream.name.id, context.now), context);
@@ -279,6 +284,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         return this.#settle(command.topic, context.now);
       case "readers":
         this.readers.setOwn(command.topic, command.behind, context);
+        this.declined.onReaders(command.topic, command.behind, !!command.isFull, context.now);
         return command.behind === "all" ? undefined : context.effects.notify(FREE);
       case "wake":
         return context.effects.signalDirectory({ type: "wake" });
@@ -293,7 +299,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "handOver": {
         this.#reshape(context);
         const own = this.#ownStreams(command.topic);
-        return this.handOvers.begin(command.ticket, own, context);
+        return this.handOvers.begin(command.ticket, own, command.topic === undefined, context);
       }
       default:
         assertNever(command);
@@ -322,6 +328,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       hops: 0,
       publishedAt: now,
       cameAt: now,
+      isHeld: this.#flow.promisesToHold(stream, command),
       payloads,
       trace,
     };
@@ -343,11 +350,18 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         if (this.streams.topic(message.topic)?.own === undefined && message.isAny) return;
         this.readers.onMessage(message, peer, context.now);
         return message.isAll ? undefined : context.effects.notify(FREE);
+      case "streamDeclined": {
+        const stream = this.streams.get(message.id);
+        if (stream === undefined) return;
+        if (stream.isOwn) stream.declined = stream.head;
+        return this.eager.onDeclined(stream, peer, context);
+      }
       case "streamAck":
         return this.handOvers.multicasts.onAck(peer, message.id, [], context);
       case "streamMulticast": {
         const { type: _, id, reach, ...end } = message;
         this.#receive(message, peer, context);
+        this.declined.onMulticast(message, context.now);
         return this.handOvers.onMulticast({ peer, id, reach }, end, context);
       }
       default:
@@ -524,14 +538,17 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const isWhole = payloads === undefined || unpackPayloads(payloads) === count;
     if (count === 0 || !isWhole) return effects.drop("malformed");
     if (position <= stream.head) return this.#onRepeated(stream, message, peer, context);
-    if (position > stream.head + 1) {
-      effects.drop("afterGap");
+    this.readers.onBatch(stream.name, context);
+    const isDeclined = this.declined.declines(stream, message);
+    if (isDeclined || position > stream.head + 1) {
+      effects.drop(isDeclined ? "declined" : "afterGap");
       const last = { head: position + count - 1, number: number + count - 1, ageMs };
       // The rest of the parent's log would be dropped too, and would compete with the answer.
       if (message.isTree && grafts.readsHeld(stream.name.id)) {
         effects.post(peer, { type: "pruneStream", id: stream.name.id });
       }
-      return grafts.onAnnounced(stream, last, peer, 0, now);
+      grafts.onAnnounced(stream, last, peer, 0, now);
+      return isDeclined ? this.declined.decline(stream, peer, context) : undefined;
     }
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
@@ -546,6 +563,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       hops,
       publishedAt,
       cameAt: now,
+      isHeld: message.isHeld === true,
       payloads,
       trace,
     });
@@ -559,7 +577,6 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       lazy.toSuccessor(stream, 0, context);
     }
     const { name } = stream;
-    this.readers.onBatch(name, context);
     const isPromised = publishedAt >= topic.readyAt;
     if (payloads === undefined) {
       return expected.onNamed(name, number, count, isPromised, now);
@@ -682,6 +699,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       return void this.#note(name, context.now);
     }
     this.readers.setOwn(name, "none", context);
+    this.declined.onReaders(name, "none", false, context.now);
     this.unsettled.delete(name);
     topic.successor = undefined;
     for (const stream of topic.streams ?? []) if (!stream.isOwn) this.#leave(stream, context);

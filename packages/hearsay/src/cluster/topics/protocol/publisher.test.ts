@@ -419,9 +419,11 @@ describe("a publisher with several topics or much to send", () => {
 
   test("holds the batches that did not fit into one input", () => {
     const node = blocked([1], { maxCount: 1 }).publish(4, logged(300_000));
-    expect(node.session("sessionFree", 1).session("sessionFree", 1).take(/:/)).toEqual([
-      "1: batch 2",
-      "1: batch 3",
-    ]);
+    expect(
+      node
+        .session("sessionFree", 1)
+        .session("sessionFree", 1)
+        .take(/batch|gone/),
+    ).toEqual(["1: batch 2", "1: batch 3"]);
   });
 });

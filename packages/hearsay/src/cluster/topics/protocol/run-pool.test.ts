@@ -20,7 +20,7 @@ function append(streams: TopicStreams, id: number, payloads?: Uint8Array, mustHo
   const stream = streams.get(id)!;
   const position = stream.head + 1;
   const run = { position, count: 1, number: position, hops: 0, publishedAt: NOW, cameAt: NOW };
-  streams.append(stream, { ...run, payloads });
+  streams.append(stream, { ...run, payloads, isHeld: false });
   streams.trim({ mustHold }, {} as PubSubContext);
 }
 

@@ -33,6 +33,7 @@ export class BatchPool {
     kept.hops = hops;
     kept.publishedAt = publishedAt;
     kept.cameAt = cameAt;
+    kept.isHeld = batch.isHeld;
     kept.trace = batch.trace;
     this.pages.store(kept, payloads);
     return kept;

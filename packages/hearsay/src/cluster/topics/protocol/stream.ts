@@ -27,6 +27,8 @@ export interface Batch extends Traced {
   readonly hops: number;
   readonly publishedAt: Instant;
   readonly cameAt: Instant;
+  /** Whether the publisher holds the batch for a subscriber that declines it. */
+  readonly isHeld: boolean;
   readonly payloads: Uint8Array | undefined;
 }
 
@@ -88,6 +90,10 @@ export interface TopicStream {
   wasAnnounced: boolean;
   /** At the publisher: all responsive subscribers have the stream up to this position. */
   confirmed: number;
+  /** At the publisher: a subscriber may have declined the batches up to this position. */
+  declined: number;
+  /** At a subscriber: the publisher is shutting down, so batches up to here are not declined. */
+  finalHead: number;
   /** At a subscriber: the publisher's number of the last message that was delivered. */
   delivered: number;
   /** At a subscriber: messages up to this number may have been delivered in a forgotten stream. */
@@ -117,6 +123,8 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     feedsVersion: 0,
     wasAnnounced: false,
     confirmed: 0,
+    declined: 0,
+    finalHead: 0,
     delivered: 0,
     watermark: 0,
     isKept: false,

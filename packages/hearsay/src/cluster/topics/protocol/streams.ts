@@ -88,6 +88,11 @@ export class TopicStreams {
     return this.#fillsLog(this.held.count, this.held.bytes);
   }
 
+  /** Whether the recent held batches would fill a second and a third log. */
+  get holdsTwoLogs(): boolean {
+    return this.#fillsLog(this.held.count / 2, this.held.bytes / 2);
+  }
+
   /** Whether all held batches would fill a second log, and this stream has overdue batches. */
   holdsTooMuchOf(stream: TopicStream): boolean {
     const { held, overdue } = this;

@@ -10,6 +10,7 @@
  *     wave ──▶      the publisher asks for confirmation up to this position
  *     ◀── echo      all subscribers in the subtree have reached that position
  *     ◀── readersBehind   the subscriber's readers are far behind, or have caught up
+ *     ◀── declined  a reader is full, so the subscriber will ask for the batches later
  *
  * @module
  */
@@ -75,6 +76,8 @@ export interface BatchMessage extends Edge, Traced {
   readonly payloads: Uint8Array | undefined;
   /** Whether the publisher has the pace `fastest`. Version 0.8 skips the field. */
   readonly isUnpaced?: boolean | undefined;
+  /** Whether a subscriber may decline the batch. Version 0.8 skips the field. */
+  readonly isHeld?: boolean | undefined;
 }
 
 /** The latest position of a stream, with the number and the age of its message. */
@@ -126,7 +129,19 @@ interface PruneMessage {
   readonly id: number;
 }
 
-export interface StreamMulticastMessage extends StreamEnd {
+/** The position that a multicast asks the subscribers to confirm. */
+export interface StreamGoal extends StreamEnd {
+  /** Whether the publisher is shutting down. Version 0.8 skips the field. */
+  readonly isFinal?: boolean | undefined;
+}
+
+/** Tells the publisher to hold a stream, and the sender to send no more of it until a graft. */
+interface DeclinedMessage {
+  readonly type: "streamDeclined";
+  readonly id: number;
+}
+
+export interface StreamMulticastMessage extends StreamGoal {
   readonly type: "streamMulticast";
   readonly id: number;
   readonly reach: number;
@@ -153,7 +168,8 @@ export type PubSubMessage =
   | GraftMessage
   | PruneMessage
   | StreamAckMessage
-  | ReadersMessage;
+  | ReadersMessage
+  | DeclinedMessage;
 
 const CHANNEL = registeredChannel("plumtree");
 /** This value equals `MAX_TOPIC_BYTES` of the broadcast protocols. */
@@ -184,9 +200,10 @@ export const BATCH_MESSAGE: MessageType<BatchMessage> = channelMessage<BatchMess
     payloads: bytes(LONGEST_BATCH_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
     trace: traceField(),
     isUnpaced: optional(bool()),
+    isHeld: optional(bool()),
   },
   undefined,
-  2,
+  3,
 );
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
@@ -207,20 +224,29 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     ageMs: count,
   }),
   channelMessage<PruneMessage>(CHANNEL, 68, "pruneStream", { id: count }),
-  channelMessage<StreamMulticastMessage>(CHANNEL, 69, "streamMulticast", {
-    stream,
-    head: count,
-    number: count,
-    ageMs: count,
-    id: count,
-    reach: count,
-  }),
+  channelMessage<StreamMulticastMessage>(
+    CHANNEL,
+    69,
+    "streamMulticast",
+    {
+      stream,
+      head: count,
+      number: count,
+      ageMs: count,
+      id: count,
+      reach: count,
+      isFinal: optional(bool()),
+    },
+    undefined,
+    1,
+  ),
   channelMessage<StreamAckMessage>(CHANNEL, 70, "streamAck", { id: count }),
   channelMessage<ReadersMessage>(CHANNEL, 71, "readersBehind", {
     topic: text(TOPIC_BYTES),
     isAny: bool(),
     isAll: bool(),
   }),
+  channelMessage<DeclinedMessage>(CHANNEL, 72, "streamDeclined", { id: count }),
 ];
 
 /** The context that the components of `PubSub` get with each input. */

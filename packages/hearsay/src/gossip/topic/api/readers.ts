@@ -4,8 +4,10 @@
  *
  *     keeps up ── 8 MiB behind ──▶ is waited for ── finishes nothing for 5 s ──▶ unresponsive
  *
- * Delivery never stops, and only finished messages keep a request alive. A reader that waits for
- * the publisher, directly or through other handlers, therefore cannot cause a deadlock.
+ * If the messages in flight fill a reader that is waited for, the node declines further messages.
+ *
+ * Only finished messages keep a request alive. A reader that waits for the publisher, directly or
+ * through other handlers, therefore cannot cause a deadlock.
  * @module
  */
 import { CONVERGENCE_MS, LazySet, OUTAGE_MS, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -23,9 +25,14 @@ const BEHIND_BYTES: number = 8 << 20;
  */
 const MAX_UNPACED_BYTES: number = 16 << 20;
 /**
- * The unfinished messages, in bytes, of a reader for which the publishers wait. The limit leaves
- * room for the messages that are in flight when a publisher starts to wait. Beyond the limit, the
- * reader misses messages.
+ * The unfinished messages, in bytes, at which a reader is full. Its node then leaves further
+ * messages with their publishers, until the reader has finished half of these bytes.
+ */
+const FULL_BYTES: number = 48 << 20;
+/**
+ * The unfinished messages, in bytes, of a reader for which the publishers wait. The limit leaves a
+ * full reader room for the messages that no publisher holds, such as those of a node that shuts
+ * down. Beyond the limit, the reader misses messages.
  */
 const MAX_PACED_BYTES: number = 64 << 20;
 /** A reader resumes this far below a limit, so that it does not cross the limit with each message. */
@@ -43,11 +50,14 @@ interface Timers {
   readonly after: After;
 }
 
+type Tell = (behind: ReadersBehind, isFull: boolean) => void;
+
 export interface Reader {
   bytes: number;
   /** When the reader last finished a message, or got a message while it had no others. */
   progressAt: number;
   restsUntil: number;
+  isFull: boolean;
   state: "keepsUp" | "waitedFor" | "unresponsive" | "gone";
 }
 
@@ -55,15 +65,16 @@ export class Readers {
   /** Whether the publisher of the latest message waits for the slowest reader. */
   isPaced = true;
   readonly #timers: Timers;
-  readonly #tell: (behind: ReadersBehind) => void;
+  readonly #tell: Tell;
   readonly #behind = new LazySet<Reader>();
   #count = 0;
   #isClosed = false;
   #told: ReadersBehind = "none";
+  #toldFull = false;
   #cancelRenewal: (() => void) | undefined;
 
   /** @param tell is called with each change, and once a second while publishers must wait */
-  constructor(timers: Timers, tell: (behind: ReadersBehind) => void) {
+  constructor(timers: Timers, tell: Tell) {
     this.#timers = timers;
     this.#tell = tell;
   }
@@ -71,7 +82,7 @@ export class Readers {
   add(): Reader {
     this.#count++;
     this.#review();
-    return { bytes: 0, progressAt: 0, restsUntil: -Infinity, state: "keepsUp" };
+    return { bytes: 0, progressAt: 0, restsUntil: -Infinity, isFull: false, state: "keepsUp" };
   }
 
   remove(reader: Reader): void {
@@ -96,6 +107,7 @@ export class Readers {
   onQueued(reader: Reader, bytes: number): void {
     if (reader.bytes === 0) reader.progressAt = this.#timers.clock.now();
     reader.bytes += bytes;
+    if (reader.isFull !== isFull(reader)) this.#toggleFull(reader);
     if (reader.state !== "keepsUp" || reader.bytes < BEHIND_BYTES || this.#isClosed) return;
     reader.state = mayAsk(reader, this.#timers.clock.now()) ? "waitedFor" : "unresponsive";
     this.#behind.add(reader);
@@ -105,6 +117,7 @@ export class Readers {
   onFinished(reader: Reader, bytes: number): void {
     reader.bytes -= bytes;
     if (reader.bytes > 0) reader.progressAt = this.#timers.clock.now();
+    if (reader.isFull !== isFull(reader)) this.#toggleFull(reader);
     if (reader.state === "keepsUp" || reader.state === "gone") return;
     if (reader.bytes < BEHIND_BYTES - SLACK_BYTES) {
       reader.state = "keepsUp";
@@ -115,19 +128,27 @@ export class Readers {
     this.#review();
   }
 
+  #toggleFull(reader: Reader): void {
+    reader.isFull = !reader.isFull;
+    this.#review();
+  }
+
   #review(mustRenew = false): void {
     if (this.#behind.size === 0 && this.#told === "none") return;
     const now = this.#timers.clock.now();
     let expiresAt = Infinity;
+    let isAnyFull = false;
     for (const reader of this.#behind) {
       if (reader.state !== "waitedFor") continue;
       if (mayAsk(reader, now)) expiresAt = Math.min(expiresAt, reader.progressAt + UNRESPONSIVE_MS);
       else Object.assign(reader, { state: "unresponsive", restsUntil: now + REST_MS });
+      isAnyFull ||= reader.isFull && reader.state === "waitedFor";
     }
     const share = this.#behind.size === this.#count ? "all" : "some";
     const behind = expiresAt === Infinity ? "none" : share;
-    if (behind === this.#told && !mustRenew) return;
+    if (behind === this.#told && isAnyFull === this.#toldFull && !mustRenew) return;
     this.#told = behind;
+    this.#toldFull = isAnyFull;
     this.#cancelRenewal?.();
     this.#cancelRenewal = undefined;
     if (behind !== "none") {
@@ -135,8 +156,12 @@ export class Readers {
       this.#cancelRenewal = this.#timers.after(ms, () => this.#review(true));
     }
     // This call comes last, because it can publish queued messages to these readers.
-    this.#tell(behind);
+    this.#tell(behind, isAnyFull);
   }
+}
+
+function isFull(reader: Reader): boolean {
+  return reader.bytes >= (reader.isFull ? FULL_BYTES / 2 : FULL_BYTES);
 }
 
 function mayAsk({ progressAt, restsUntil }: Reader, now: number): boolean {

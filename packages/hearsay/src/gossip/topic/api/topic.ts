@@ -130,7 +130,7 @@ export interface TopicOwner {
    * Asks the publishers to wait for this node's readers, or to continue. A gossip node cannot.
    * @internal
    */
-  onReaders?(topic: string, behind: ReadersBehind): void;
+  onReaders?(topic: string, behind: ReadersBehind, isFull: boolean): void;
   /**
    * Frees the topic's name. Resolves when the receivers have the messages that this node published
    * on it.
@@ -340,7 +340,9 @@ export class Topic<T = unknown, Input = any> {
   #openReaders(): Readers | undefined {
     const owner = this.#owner;
     if (owner.onReaders === undefined || this.#ended !== undefined) return undefined;
-    return (this.#readers ??= new Readers(owner, (behind) => owner.onReaders?.(this.name, behind)));
+    return (this.#readers ??= new Readers(owner, (behind, isFull) =>
+      owner.onReaders?.(this.name, behind, isFull),
+    ));
   }
 
   /**

@@ -277,6 +277,8 @@ function describeMessage(message: PubSubMessage): string {
       return `graft ${message.position}`;
     case "pruneStream":
       return "prune";
+    case "streamDeclined":
+      return "declined";
     case "streamMulticast":
       return `wave ${message.head}${reach}`;
     case "readersBehind":
