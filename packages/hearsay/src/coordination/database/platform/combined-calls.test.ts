@@ -84,7 +84,7 @@ test("concurrent calls share a statement, and each gets its own rows", async () 
 });
 
 test.each([
-  [300, 0, [128, 128, 44]],
+  [300, 0, [256, 44]],
   [5, 100_000, [2, 2, 1]],
   [2, 300_000, [1, 1]],
 ])("%i calls of %i bytes make statements of %j rows", async (count, bytes, sizes) => {
@@ -95,13 +95,19 @@ test.each([
 
 test.each([
   [300, 2],
-  [1000, 5],
   [5000, 6],
 ])("%i waiting calls run in %i statements at a time", async (count, concurrent) => {
   const { statements, call } = serve(() => new Promise(() => {}));
   for (const name of namesOf(count)) void call(name);
   await nextIteration();
   expect(statements).toHaveLength(concurrent);
+});
+
+test("1,000 renewals take one round trip on four connections", async () => {
+  const { statements, call } = serve(silence);
+  for (const name of namesOf(1000)) void call(name);
+  await nextIteration();
+  expect(statements.map(({ length }) => length)).toEqual([256, 256, 256, 232]);
 });
 
 test("an aborted call leaves a statement that still waits for a connection", async () => {
@@ -290,7 +296,7 @@ test.each([
   ["insert", 2],
 ] as const)("two stalled statements of the kind %s become %i", async (kind, count) => {
   const { statements, call } = serve(silence, kind);
-  for (const name of namesOf(200)) void call(name);
+  for (const name of namesOf(400)) void call(name);
   await pass(2000);
   expect(statements).toHaveLength(count);
 });

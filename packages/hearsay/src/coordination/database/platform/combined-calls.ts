@@ -60,7 +60,7 @@ interface Batch {
  * The maximum number of leases that one PostgreSQL statement reads or writes. Further leases use
  * the next statement.
  */
-const MAX_COMBINED_ROWS = 128;
+const MAX_COMBINED_ROWS = 256;
 
 /**
  * The maximum size of the leases in one PostgreSQL statement, in bytes. A larger record gets a
@@ -99,14 +99,14 @@ const MAX_SEPARATED_RINGS = 4096;
 const CONCURRENT_STATEMENTS = { healthy: 2, separated: 4, rejected: 1 };
 
 /**
- * The number of additional concurrent statements, one for each full batch of waiting calls. They
- * are needed for 1,000 leases on a distant database.
+ * The number of additional concurrent statements, one for each full batch of waiting calls. Four
+ * connections then renew 1,000 leases in one round trip.
  */
 const EXTRA_STATEMENTS = 4;
 
 /**
  * The number of parts into which a statement is split if the server cannot name the rows at fault.
- * Its square exceeds `MAX_COMBINED_ROWS`, so two splits isolate a row.
+ * Two splits isolate a row among 144, and three splits in a full statement.
  */
 const PARTS = 12;
 
@@ -182,10 +182,10 @@ export class CombinedCalls {
       this.#isScheduled = false;
       const areFew = this.#waiting.size + this.#running.plain <= MAX_PLAIN_STATEMENTS;
       if (areFew && realTime.now() < this.#plainUntil) this.#sendPlain();
+      const extra = Math.floor(this.#waiting.size / MAX_COMBINED_ROWS);
       for (const { name } of this.#waiting) {
         const part = this.#parts.get(name);
         const group = part === undefined ? "healthy" : part === REJECTED ? "rejected" : "separated";
-        const extra = Math.floor(this.#waiting.size / MAX_COMBINED_ROWS);
         const limit = CONCURRENT_STATEMENTS[group] + Math.min(extra, EXTRA_STATEMENTS);
         if (this.#running[group] >= limit) continue;
         this.#running[group]++;
