@@ -30,7 +30,7 @@ async function start(seed: number) {
   await cluster.sleep(8000 + ((seed * 125) % 500));
   expect(nodes.map((node) => node.stats().jobs.running)).not.toContain(0);
   aborts.length = 0;
-  return { cluster, nodes, aborts, leader: nodes[0].rings()[0]?.coordinator ?? "" };
+  return { cluster, database, nodes, aborts, leader: nodes[0].rings()[0]?.coordinator ?? "" };
 }
 
 test.for(seeds(4, 40))(
@@ -43,6 +43,18 @@ test.for(seeds(4, 40))(
     expect(aborts.filter(({ name }) => name !== leader)).toEqual([]);
     const survivors = nodes.filter(({ name }) => name !== leader);
     expect(survivors.reduce((sum, node) => sum + node.stats().jobs.running, 0)).toBe(12);
+  },
+);
+
+test.for(seeds(4, 40))(
+  "a leader that closes while its renewal is in flight aborts no job of another instance (seed %i)",
+  async (seed) => {
+    const { cluster, database, aborts, leader } = await start(seed);
+    database.delayMs = 350;
+    await cluster.sleep("3s");
+    await cluster.run(() => cluster.node(leader).close());
+    await cluster.sleep("6s");
+    expect(aborts.filter(({ why }) => why === "leaseEnded")).toEqual([]);
   },
 );
 

@@ -8,6 +8,9 @@ import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { consultArbiter, readLeaderRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "./arbitration.ts";
+import { markDue } from "../consensus/leader-schedule.ts";
+import { advanceLeader } from "../group/leader.ts";
+import { transferLeadership } from "../group/leadership-transfer.ts";
 import { onArbiterAnswer } from "../group/arbiter-answers.ts";
 import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
 
@@ -396,4 +399,38 @@ test("a contested leader resigns only without followers, and returns if no membe
   read(step.at(1000), record);
   expect(step.ring.role.type).toBe("leaderless");
   expect([24_999, 25_000].map((ms) => read(step.at(ms), record)?.round)).toEqual([undefined, 0]);
+});
+
+test.for([
+  { leaderIs: "leaving", isAnswered: true },
+  { leaderIs: "leaving", isAnswered: false },
+  { leaderIs: "degraded", isAnswered: true },
+])("a transfer waits for the swap in flight, for at most two heartbeats: %j", (row) => {
+  const step = leader();
+  const transfersAt = (ms: number): number => {
+    advanceLeader(step.at(ms), step.lead);
+    return step.sent().filter((one) => "type" in one && one.type === "takeOver").length;
+  };
+  const proposal = read(step, OWN);
+  if (row.leaderIs === "degraded") step.degraded.add("a");
+  else step.ring.reported = { ...step.ring.reported, isEligible: false };
+  markDue(step.lead);
+  expect(transfersAt(200)).toBe(0);
+  expect(step.lead.reviewAt).toBeLessThanOrEqual(1100);
+  if (row.isAnswered) answer(step, proposal);
+  else expect(transfersAt(1099)).toBe(0);
+  expect(transfersAt(row.isAnswered ? 200 : 1100)).toBe(1);
+  expect(step.ring.arbitration.call === undefined).toBe(row.isAnswered);
+});
+
+test("a leader sends the confirmed leases before it transfers leadership", () => {
+  const step = leader();
+  step.follower("b").granted = 50;
+  step.ring.reported = { ...step.ring.reported, isEligible: false };
+  step.sent();
+  transferLeadership(step, step.lead, step.replicated);
+  expect(step.sent()).toMatchObject([
+    { to: "b", type: "heartbeat", stamp: 50 },
+    { type: "takeOver" },
+  ]);
 });

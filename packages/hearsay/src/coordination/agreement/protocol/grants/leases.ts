@@ -99,6 +99,13 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
   }
 }
 
+/** Sends the other members their confirmed leases, which would otherwise wait for a round. */
+export function sendGrantedLeases(step: RingStep, lead: LeaderState): void {
+  for (const follower of lead.followers.values())
+    if (follower.granted !== undefined && follower.name !== step.self)
+      sendHeartbeat(step, lead, follower);
+}
+
 /** Returns the time by which the lease of the process `run` has certainly expired. */
 export function leaseEndOf(lead: LeaderState, run: number): Instant {
   return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;

@@ -6,6 +6,7 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { hasQuorum, isAnswering, followerOf } from "../consensus/follower-quorums.ts";
+import { sendGrantedLeases } from "../grants/leases.ts";
 import { sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Owning, TransferState } from "../leader-state.ts";
@@ -15,11 +16,11 @@ import type { ReplicatedState, ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "../consensus/vote-count.ts";
-import { reviewBy } from "../consensus/leader-schedule.ts";
+import { markDue, reviewBy } from "../consensus/leader-schedule.ts";
 
 /**
- * Transfers leadership if that is due and possible, and returns whether it did. The replicated
- * state must be committed.
+ * Transfers leadership if that is due and possible. Returns whether the leader has resigned, or
+ * waits only for the arbiter's answer. The replicated state must be committed.
  */
 export function transferLeadership(
   step: RingStep,
@@ -39,7 +40,7 @@ function transferAsUnfit(step: RingStep, lead: LeaderState, replicated: Replicat
   if (isLeavingPair(step, replicated.members)) return false;
   const successors = successorsOf(step, lead, replicated);
   const successor = successors.find(({ name }) => !step.cluster.isDegraded(name)) ?? successors[0];
-  if (successor !== undefined) resignFor(step, successor);
+  if (successor !== undefined && !awaitsSwap(step, lead)) resignFor(step, lead, successor);
   return successor !== undefined;
 }
 
@@ -74,10 +75,11 @@ function transferAsDegraded(
     return false;
   }
   if (lead.writes.length > 0) return false;
+  if (awaitsSwap(step, lead)) return true;
   // The successor may lose its election, or pass leadership back. Leases must be renewed before the
   // next attempt.
   pauseTransfers(ring, later(now, 2 * timing.leaseMs));
-  resignFor(step, successor);
+  resignFor(step, lead, successor);
   return true;
 }
 
@@ -111,7 +113,24 @@ function successorsOf(
   });
 }
 
-function resignFor(step: RingStep, successor: ViewMember): void {
+/**
+ * Postpones a transfer until the swap in flight has ended. The successor would read the version
+ * that this swap replaces, and its own swap would be refused. A swap that takes two heartbeats may
+ * never end, so the leader does not wait longer.
+ */
+function awaitsSwap({ ring, now, timing }: RingStep, lead: LeaderState): boolean {
+  const { call } = ring.arbitration;
+  if (call?.isSwap !== true) return false;
+  const overdueAt = later(call.at, 2 * timing.heartbeatMs);
+  if (now >= overdueAt) return false;
+  markDue(lead);
+  reviewBy(lead, overdueAt);
+  return true;
+}
+
+function resignFor(step: RingStep, lead: LeaderState, successor: ViewMember): void {
+  // The successor needs three calls to the arbiter before it can renew a lease.
+  if (step.ring.rule === "arbiter") sendGrantedLeases(step, lead);
   sendTo(step, successor.name, { type: "takeOver" });
   becomeLeaderless(step, step.timing.heartbeatMs);
 }
