@@ -4,7 +4,13 @@
  * @module
  */
 import type { AgreementCommand, AgreementEvent, RingState } from "../protocol/index.ts";
-import { listed, ringKindOf, needsNoStandby, withSuccessors } from "../protocol/index.ts";
+import {
+  describePolicy,
+  listed,
+  ringKindOf,
+  needsNoStandby,
+  withSuccessors,
+} from "../protocol/index.ts";
 import { HearsayError, LazyMap, Waiters } from "../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../core/kernel/index.ts";
 import type { MemberEvent } from "../../../gossip/swim/index.ts";
@@ -464,9 +470,8 @@ export class Groups implements Subsystem {
     otherRules.add(rule);
     const own = String(group.options.rule);
     const ours = group.options.claimsRows ? "the database" : policyName(group.options.policy);
-    const theirs = rule === "arbiter" ? "a database or an arbiter" : `the policy ${rule}`;
     const message =
-      `${member} has ring ${group.name} open with ${theirs}, and this node with ${ours}. ` +
+      `${member} has ring ${group.name} open with ${describePolicy(rule)}, and this node with ${ours}. ` +
       "The members that opened the ring later wait until the others have closed it. Unless a deployment is changing the policy, set the same policy on all nodes";
     const details = { option: "policy", expected: own, received: rule };
     this.host.trouble(new HearsayError("ERR_OPTION", message, details));

@@ -37,7 +37,7 @@ export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_TICKS } from "./limits.ts";
 export { minMembers } from "./quorums.ts";
 export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";
-export { isReachable, listed } from "./grants/halt.ts";
+export { describePolicy, isReachable, listed } from "./grants/halt.ts";
 export type { Halt } from "./grants/halt.ts";
 export { hasWork } from "./grants/own-claims.ts";
 export { needsNoStandby } from "./consensus/standby-voters.ts";

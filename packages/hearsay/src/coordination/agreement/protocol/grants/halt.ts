@@ -132,7 +132,7 @@ export function haltOf(
   }
   const policy = otherPolicyOf(ring);
   if (policy !== undefined) {
-    const words = `other members have opened the ring earlier with ${policy === "arbiter" ? "a database or an arbiter" : `the policy ${policy}`}, and do its work until they close`;
+    const words = `other members have opened the ring earlier with ${describePolicy(policy)}, and do its work until they close`;
     const cure =
       "Finish the deployment that changes the policy, or set the same policy on all nodes";
     return { why: "notAgreed", words, cure, missing };
@@ -235,6 +235,11 @@ function whyOf(rule: QuorumRule): SideRefusal {
   if (typeof rule === "number") return "noQuorum";
   if (rule === "oldest") return "withoutOldest";
   return rule === "none" ? "memberMissing" : "minority";
+}
+
+/** Formats another member's policy for a message. A database looks like any other arbiter. */
+export function describePolicy(rule: string): string {
+  return rule === "arbiter" ? "a database or an arbiter" : `the policy ${rule}`;
 }
 
 /** Formats a list of names for a message, and truncates it after `MAX_LISTED` names. */
