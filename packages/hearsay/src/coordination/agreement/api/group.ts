@@ -102,6 +102,8 @@ export class Group {
   readonly skipped: SkippedTicks;
   /** Set by a user of the ring that needs nothing but `ring.once`. */
   isOnlyForTicks = false;
+  /** Whether only jobs or locks have opened the ring on this node. */
+  isImplicit = false;
   /** Whether a member has had this ring open with another policy, as during a deployment. */
   hasMetOtherPolicy = false;
   readonly #groups: GroupContext;
@@ -288,6 +290,21 @@ export class Group {
   watch(watcher: () => void): Unsubscribe {
     this.#watchers.add(watcher);
     return () => void this.#watchers.delete(watcher);
+  }
+
+  /**
+   * Calls back once, as soon as the ring may serve ticks or a map: the program has opened the ring
+   * itself, or a member has asked for a tick.
+   */
+  whenDataMatters(callback: () => void): void {
+    const review = (): void => {
+      const grants = this.state?.replicated?.grants.values();
+      if (this.isImplicit && grants?.some(({ ttlMs }) => ttlMs > 0) !== true) return;
+      unwatch();
+      callback();
+    };
+    const unwatch = this.watch(review);
+    review();
   }
 
   /** Registers a waiting call of `ring.once`. Calls back if `close` leaves its tick to nobody. */

@@ -413,8 +413,11 @@ export class Groups implements Subsystem {
         this.#forgetIfLeft(ring);
         if (this.#isClosed && !this.#isInAnyView) this.#left.resolve();
         return;
-      case "ringMemoryLost":
-        return this.host.trouble(memoryLost(event));
+      case "ringMemoryLost": {
+        const report = (): void => this.host.trouble(memoryLost(event));
+        // Jobs and locks lose nothing with the old ring, because fencing tokens continue to grow.
+        return event.otherPolicy === undefined ? report() : entry.group.whenDataMatters(report);
+      }
       case "ringCopied":
         return this.#reportCopy(ring, event.member);
       case "ringRuleDiffers":
@@ -482,9 +485,11 @@ function memoryLost({
   ring,
   cause,
   names,
+  otherPolicy,
 }: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
   // `names` can be empty, because no leader is known after an arbiter's record was deleted.
-  const some = listed(names) || "its previous leader";
+  const former = otherPolicy && `its former members with ${describePolicy(otherPolicy)}`;
+  const some = former ?? (listed(names) || "its previous leader");
   const detail = {
     restarted: `continues without the state of ${some}, which exited or closed it`,
     dismissed: `continues without ${some}, which forceLeave has removed`,

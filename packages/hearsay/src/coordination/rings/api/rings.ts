@@ -52,11 +52,6 @@ export interface RingsParts {
 
 interface OpenRing {
   readonly ring: Ring;
-  /**
-   * Whether the ring was opened only by jobs or locks. Such a ring closes when its last user
-   * releases it.
-   */
-  isImplicit: boolean;
   users: number;
   /** See `Rings.followed`. */
   router?: Ring;
@@ -132,7 +127,7 @@ export class Rings implements Subsystem {
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   open(name: string, options: RingOptions): Ring {
     const open = this.#opened(name, options);
-    open.isImplicit = false;
+    open.ring.group.isImplicit = false;
     this.workOnKeys(open.ring);
     return open.ring;
   }
@@ -146,7 +141,7 @@ export class Rings implements Subsystem {
   acquire(name: string, options: RingOptions, isForLocks = false): Ring {
     const isNew = !this.#open.has(name);
     const open = this.#opened(name, options, isForLocks);
-    if (isNew) open.isImplicit = true;
+    if (isNew) open.ring.group.isImplicit = true;
     open.users++;
     return open.ring;
   }
@@ -157,7 +152,7 @@ export class Rings implements Subsystem {
    */
   release(ring: Ring): void {
     const open = this.#open.get(ring.name);
-    if (open?.ring === ring && --open.users === 0 && open.isImplicit) ring.close();
+    if (open?.ring === ring && --open.users === 0 && ring.group.isImplicit) ring.close();
   }
 
   /**
@@ -319,7 +314,7 @@ export class Rings implements Subsystem {
       throw this.host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
     }
     const ring = new Ring(name, options, this, this.groups.open(name, options));
-    const open = { ring, isImplicit: false, users: 0 };
+    const open = { ring, users: 0 };
     this.#open.set(name, open);
     if (this.#ended === undefined) ring.refresh();
     else ring.end(this.#ended);

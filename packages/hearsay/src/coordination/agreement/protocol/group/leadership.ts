@@ -136,13 +136,14 @@ export function winElection(step: RingStep, election: Election, result: Election
       prior: ring.replicated?.prior,
     });
   const { loss } = result;
+  const otherPolicy = otherPolicyOf(ring);
   if (loss !== undefined) {
     step.notify({ type: "ringMemoryLost", ...loss });
     forgetSighting(ring);
     limitMemory(step, now);
-  } else if (otherPolicyOf(ring) !== undefined) {
+  } else if (otherPolicy !== undefined) {
     // Only the last member of that ring could have passed its ticks on, and that member has crashed.
-    step.notify({ type: "ringMemoryLost", cause: "restarted", names: [] });
+    step.notify({ type: "ringMemoryLost", cause: "restarted", names: [], otherPolicy });
   }
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
