@@ -58,6 +58,23 @@ test.for([
   },
 );
 
+test("listed seeds that restart in a partition of 25 s repeat no tick", async () => {
+  const cluster = newCluster();
+  const answers: boolean[] = [];
+  await cluster.run(async () => {
+    await cluster.form(["a", "b", "c", "d", "e"], { discovery: ["a", "b", "c"] }, async (node) => {
+      answers.push(await node.ring("cron").once("report"));
+    });
+    await cluster.until(() => answers.length === 5);
+    cluster.partition(["a", "b"], ["c", "d", "e"]);
+    await Promise.all([cluster.restart("a"), cluster.restart("b")]);
+    await cluster.sleep("25s");
+    cluster.repair();
+    await cluster.until(() => answers.length === 7);
+  });
+  expect(answers.filter(Boolean)).toHaveLength(1);
+});
+
 /** The three voters count to 5 in a map with snapshots. `d` has not opened the map. */
 async function besideVoters(cluster: VirtualCluster, options: object): Promise<string[]> {
   const voters = ["a", "b", "c"];
