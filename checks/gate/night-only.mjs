@@ -41,5 +41,14 @@ const BENCHMARKS = ["hundreds", "thousand"].map((name) => `checks/packages/${nam
 /** Each case waits 5 s for a new agent's ring. `single.slow.test.ts` also tests `hearsay lock`. */
 const LOCK_COMMAND = "packages/agent/src/commands/lock.slow.test.ts";
 
+/** A stall of 250 ms in the primary process can fail a request. `http-servers.test.ts` has the rules. */
+const REPLACED_WORKERS = "packages/hearsay/src/node/platform/replaced-workers.slow.test.ts";
+
 /** @type {readonly string[]} */
-export const NIGHT_ONLY = [...WITH_TOOLS, ...MEASUREMENTS, ...BENCHMARKS, LOCK_COMMAND];
+export const NIGHT_ONLY = [
+  ...WITH_TOOLS,
+  ...MEASUREMENTS,
+  ...BENCHMARKS,
+  LOCK_COMMAND,
+  REPLACED_WORKERS,
+];

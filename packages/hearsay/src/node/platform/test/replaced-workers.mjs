@@ -23,9 +23,10 @@ async function startNode() {
 
 async function serve() {
   await startNode();
-  // Real time: while a hook of the program is pending, hearsay must not close the server.
-  if (process.argv.includes("has a slow hook"))
+  if (process.argv.includes("has a slow hook")) {
+    // Real time: the hook only has to be pending while requests arrive, so any length is right.
     (await startNode()).onClose("hook", () => sleep(500));
+  }
   createServer((_, response) => response.end()).listen(0, "127.0.0.1");
 }
 
