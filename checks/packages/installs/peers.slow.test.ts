@@ -47,7 +47,8 @@ function install(cwd: string, packages: Iterable<[name: string, tarball: string]
   writePackage(cwd, { private: true, dependencies: Object.fromEntries(dependencies) });
   const flags = ["--offline", "--no-audit", "--no-fund", "--legacy-peer-deps=false"];
   const places = ["--prefix", cwd, "--cache", join(work, "cache")];
-  return run("npm", ["install", ...flags, ...places], { cwd, timeoutMs });
+  // `npm run --silent` would pass its level on, and hide the errors that the tests read.
+  return run("npm", ["install", "--loglevel=warn", ...flags, ...places], { cwd, timeoutMs });
 }
 
 /** For each subpath, `ok`, or the code and the message of the error. */
