@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { setImmediate } from "node:timers/promises";
 import { createExtension } from "@hearsay/adapters/hocuspocus";
 import { HocuspocusProvider, HocuspocusProviderWebsocket } from "@hocuspocus/provider";
 import { Hocuspocus, Server } from "@hocuspocus/server";
@@ -12,6 +13,8 @@ import { WebSocket } from "ws";
 import * as Y from "yjs";
 import { startNodes, until } from "./support/nodes.mjs";
 
+// Version 2 of the provider reads `localStorage` when it loads, and Node.js warns a tick later.
+await setImmediate();
 const complaints = [];
 console.error = (...words) => complaints.push(words);
 process.on("warning", (warning) => warning.name.startsWith("Hearsay") && complaints.push(warning));
