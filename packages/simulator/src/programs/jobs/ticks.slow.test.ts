@@ -10,6 +10,8 @@ import { VirtualArbiter } from "../virtual-arbiter.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const SEEDS = seeds(1, 8);
+/** With this seed, the kill comes before an instance has learned that another has run a tick. */
+const KILL_BEFORE_ANSWER = 863_883_395;
 const OLD = ["old1", "old2", "old3"];
 const BLUE = ["blue1", "blue2"];
 const GREEN = ["green1", "green2"];
@@ -112,7 +114,7 @@ describe("with an arbiter", () => {
   test.each(["close", "kill"] as const)(
     "green inherits the ticks after blue's %s, although the two never meet",
     async (how) => {
-      for (const seed of SEEDS) {
+      for (const seed of seeds(1, 8, [KILL_BEFORE_ANSWER])) {
         const fleet = await blueAndGreen(seed, "10s");
         await fleet.end(BLUE, how);
         await expectOnce(fleet, seed);
