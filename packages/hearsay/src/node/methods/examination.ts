@@ -43,6 +43,9 @@ const CHECKSUM_BYTES = 5;
 // The time is limited because a person is waiting for `hearsay doctor`.
 /** After this time, no further packet size is tried. */
 const MEASURE_MS = 15_000;
+// Each further member would cost that delay again, and add to the backlog that causes it.
+/** After a timer has been this late, `examine` tests and asks no further member. */
+const OVERLOADED_MS = 10_000;
 
 /**
  * Returns the node's current knowledge, together with the results of path trials to other members.
@@ -54,9 +57,11 @@ export async function examine(
   options: MembershipOptions,
 ): Promise<NodeReport> {
   const node = life.need();
-  const { membership, machine, seeds } = node;
+  const { membership, machine, seeds, driver } = node;
+  const began = clock.now();
+  const isOverloaded = (): boolean => (driver.troubles.wokenAt(OVERLOADED_MS) ?? began) > began;
   const degradedBefore = membership.degradedMembers();
-  const report = await examinePaths({ life, node, clock, options });
+  const report = await examinePaths({ life, node, clock, options, isOverloaded });
   await nextTurn(clock);
   const isLarge = membership.memberCount > MAX_TRIED;
   const work = life.subsystems.need("work");
@@ -72,6 +77,7 @@ export async function examine(
   const ofSuspects = Promise.all(suspects.map(({ name }) => life.subsystems.conditions.at(name)));
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
+      if (isOverloaded()) return;
       // A request to a Serf agent fails immediately, so without yielding all such requests would
       // run in one event-loop iteration.
       if (isLarge) await nextTurn(clock);
@@ -95,6 +101,8 @@ export async function examine(
   ];
   return {
     ...report,
+    // A pause that has cut the survey short must be in the report.
+    pauses: driver.troubles.pauses(clock.now()),
     snapshots: maps?.snapshots?.troubles ?? [],
     brokenLinks: machine.brokenLinks(),
     halts,
@@ -112,6 +120,7 @@ interface Examined {
   readonly node: RunningNode;
   readonly clock: Clock;
   readonly options: MembershipOptions;
+  readonly isOverloaded: () => boolean;
 }
 
 async function examinePaths(examined: Examined): Promise<NodeReport> {
@@ -135,6 +144,7 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
   const foreign = new Set<string>();
   const stalled = new Set<string>();
   await paced(chosen, clock, async (member) => {
+    if (examined.isOverloaded()) return;
     const { name, address, state } = member;
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);

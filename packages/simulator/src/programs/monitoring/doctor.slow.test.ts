@@ -106,6 +106,17 @@ test("looking at a node that is slow but keeps up changes no view", async () => 
   expect(views(cluster)).toEqual(before);
 });
 
+test("a node that cannot keep up skips the remaining members, and names its own overload", async () => {
+  const cluster = await struck(FAULTS["a slow node"] as Fault, 18);
+  await cluster.sleep("20s");
+  const examineAll = () => Promise.all(cluster.nodes.map((node) => node.examine()));
+  const reports = await cluster.run(examineAll, { within: "3m" });
+  const report = reports.find(({ name }) => name === "f") as NodeReport;
+  expect(report.paths.length).toBeLessThan(NAMES.length - 1);
+  const blocked = findingsOf(report).find(({ code }) => code === "loop-blocked");
+  expect([blocked?.about, blocked?.isNote]).toEqual([["f"], undefined]);
+});
+
 test("many callers at once share one examination", async () => {
   const cluster = await struck(FAULTS["UDP blocked"] as Fault);
   const calls = () => Array.from({ length: 100 }, () => cluster.node("f").examine());
