@@ -24,12 +24,6 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 
 const OWN = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md"];
 
-/**
- * The source links on this page are dropped. It links to about 200 source files, whose pages would
- * take most of the build time.
- */
-const FIXED_LIMITS = "docs/internals/fixed-limits.md";
-
 /** @param {string} pages */
 export function writePages(pages) {
   /** @type {(path: string, text: string) => void} */
@@ -59,7 +53,6 @@ export function writePages(pages) {
         return link;
       }
       if (!target.endsWith(".md")) {
-        if (path === FIXED_LIMITS) return undefined;
         sources.add(target);
         return relative(path, `source/${target}.md`);
       }

@@ -39,7 +39,7 @@ function ofPorts(settings: AgentSettings, { token }: Credentials): Row[] {
     [true, "Filters with regular expressions that would block the agent are refused."],
     [
       rpcAddr !== undefined,
-      "The RPC has limits on clients, requests and unread events; docs/internals/fixed-limits.md lists them.",
+      "The RPC has limits on clients, requests and unread events; docs/internals/serf.md lists them.",
     ],
     [
       bind.host === "::" && advertise === undefined,

@@ -1,16 +1,12 @@
 /**
- * Generates `docs/internals/fixed-limits.md` from the constants `MAX_…` of the library and the agent,
- * and from their comments. `npx vitest run reference -u` regenerates the page.
- *
- * Also compares the hand-written table in `docs/fixed-limits.md` with the constants. Each row names
- * its constant after the value, as `<!-- MAX_NAME -->`, or as `<!-- MAX_NAME folder -->` if several
- * constants have that name.
+ * Compares the table in `docs/fixed-limits.md` with the constants. Each row names its constant after
+ * the value, as `<!-- MAX_NAME -->`, or as `<!-- MAX_NAME folder -->` if several constants have that
+ * name.
  * @module
  */
 import { readdirSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { cell, readSource, shown, textOf } from "./test/source-docs.ts";
+import { readSource } from "./test/source-docs.ts";
 
 const packages = new URL("../../../", import.meta.url);
 
@@ -20,7 +16,6 @@ interface Limit {
   readonly name: string;
   readonly path: string;
   readonly code: string;
-  readonly meaning: string;
 }
 
 function limitsOf(folder: string): Limit[] {
@@ -32,14 +27,13 @@ function limitsOf(folder: string): Limit[] {
   return sources.flatMap((file) => {
     const path = `${folder}${file}`;
     const constants = readSource(path).matchAll(
-      /(?:^\/\*\*(?<comment>(?:(?!\*\/)[^])*)\*\/\n)?^(?:export )?const (?<name>MAX_\w+)(?:: number)? = (?<code>[^;]+);/gm,
+      /^(?:export )?const (?<name>MAX_\w+)(?:: number)? = (?<code>[^;]+);/gm,
     );
-    return Array.from(constants, ({ groups: { comment = "", name = "", code = "" } = {} }) => {
-      const meaning = textOf(comment);
-      const wanted = `${name} in ${path} needs a comment: what it limits, and what happens beyond it`;
-      expect(meaning, wanted).not.toBe("");
-      return { name, path, code, meaning };
-    });
+    return Array.from(constants, ({ groups: { name = "", code = "" } = {} }) => ({
+      name,
+      path,
+      code,
+    }));
   });
 }
 
@@ -51,41 +45,6 @@ function numberOf(code: string): number {
     ? code.split(" * ").reduce((product, factor) => product * number(factor), 1)
     : number(left) * 2 ** number(right);
 }
-
-/** `16 * 1024` of bytes is `16 KiB`. What is no plain number stays code. */
-function valueOf({ code, meaning }: Limit): string {
-  const value = numberOf(code);
-  return Number.isNaN(value) ? `\`${code}\`` : shown(value, meaning);
-}
-
-function tableOf(limits: readonly Limit[]): string {
-  const rows = limits.map(
-    (limit) =>
-      `| [\`${limit.name}\`](../../packages/${limit.path}) | ${valueOf(limit)} | ${cell(limit.meaning)} |`,
-  );
-  return ["| limit | value | meaning |", "| --- | --- | --- |", ...rows].join("\n");
-}
-
-test("docs/internals/fixed-limits.md is made from the constants", async () => {
-  const library = [...limitsOf("hearsay/src/"), ...limitsOf("simulator/src/research/")];
-  const agent = limitsOf("agent/src/");
-  expect(library.length).toBeGreaterThan(100);
-  const page = `# All fixed limits
-
-No option changes these limits. The manual lists [the twenty that users meet most](../fixed-limits.md), and configurable limits are listed with the [options](../options.md). A name such as \`tooMany\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
-
-## Library
-
-${tableOf(library)}
-
-## Agent
-
-${tableOf(agent)}
-`;
-  await expect(page).toMatchFileSnapshot(
-    fileURLToPath(new URL("../docs/internals/fixed-limits.md", packages)),
-  );
-});
 
 const DAY_MS = 86_400_000;
 const UNITS: Record<string, number> = { bytes: 1, characters: 1, MiB: 1 << 20, days: DAY_MS };
@@ -127,7 +86,6 @@ test.each([
     name: "MAX_A",
     path,
     code: "1 << 20",
-    meaning: "",
   }));
   expect(isCurrent(row, limits)).toBe(expected);
 });
