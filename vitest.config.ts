@@ -74,8 +74,8 @@ const BUSY = [
 ];
 
 /** They count the traffic of every simulated network in their process, so each gets a process of its own. */
-const METERED = ["maps/map-scale", "topics/subscribers"].map((name) => {
-  return `packages/simulator/src/programs/${name}.slow.test.ts`;
+const METERED = ["maps/simulated/map-scale", "topics/simulated/subscribers"].map((name) => {
+  return `packages/hearsay/src/cluster/${name}.slow.test.ts`;
 });
 
 const FUZZ_SEEDS = "fuzz/src/seeds.test.ts";

@@ -116,7 +116,7 @@ const FROM_A = "ip saddr 10.77.0.1 ip daddr 10.77.0.2";
 const FROM_B = "ip saddr 10.77.0.2 ip daddr 10.77.0.1";
 
 // The doctor draws these conclusions from silence, and a process that gets no CPU time is as silent as a blocked path.
-// The gate checks the same findings in virtual time, in packages/simulator/src/programs/monitoring/doctor.slow.test.ts.
+// The gate checks the same findings in virtual time, in packages/hearsay/src/cluster/diagnosis/simulated/doctor.slow.test.ts.
 const canJudgeSilence = isNightly && !lacksNamespaces;
 
 test.runIf(canJudgeSilence)(

@@ -1,101 +1,58 @@
 /**
- * The table with which `npm run check:changed` selects slow tests. The import graph cannot narrow
- * the selection, because nearly every test imports the whole library. The gate runs all tests, and
- * so catches what the table misses.
+ * Selects the slow tests for `npm run check:changed`. The import graph cannot narrow the selection,
+ * because nearly every test imports the whole library. The gate runs all tests, and so catches what
+ * this selection misses.
  * @module
  */
 
-/** @type {(base: string) => (...paths: string[]) => string[]} */
-const below =
-  (base) =>
-  (...paths) =>
-    paths.map((path) => `${base}${path}`);
-const library = below("packages/hearsay/src/");
-const gossip = below("packages/hearsay/src/gossip/");
-const simulator = below("packages/simulator/src/");
-const programs = below("packages/simulator/src/programs/");
+/** A file's feature is its folder in a part of the library, its package, or its top folder. */
+const FEATURE =
+  /^packages\/hearsay\/src\/((?:core|gossip|cluster|coordination)\/[^/]+|[^/]+)\/|^packages\/([^/]+)\/src\/|^(fuzz|checks\/promises)\//u;
 
 /**
- * The folders that hold the sources and tests of each feature. A path without a trailing slash is a
- * prefix of file names. A file belongs to the features that list the longest matching path.
- * @type {Readonly<Record<string, readonly string[]>>}
+ * Code that is tested through another feature: each key also owns the files whose paths start with
+ * one of its values. The paths are relative to the sources of the library or of the simulator.
+ * @type {Readonly<Record<string, string>>}
  */
-export const FEATURES = {
-  "gossip node": [
-    ...gossip("node/", "reliable-broadcast/", "map-relay/", "aggregate-relay/", "topic/"),
-    ...gossip("peer-finder/", "overlay/", "hyparview/", "plumtree/", "rumor-mongering/"),
-    ...gossip("spanning-tree/"),
-    ...simulator("programs/gossip/", "campaign/gossip", "test/gossip-campaign/"),
-  ],
-  "overlays and broadcast": [
-    ...gossip("overlay/", "hyparview/", "peer-sampling/", "random-links/"),
-    ...gossip("broadcast/", "plumtree/", "rumor-mongering/", "flood/", "direct-mail/", "repair/"),
-    ...simulator("crowd/", "topology/", "research/"),
-    ...simulator("world/overlay-healing", "world/partial-views", "world/peer-sampling"),
-  ],
-  membership: [
-    ...gossip("swim/", "detection/", "exits/", "bootstrap/", "serf/"),
-    ...simulator("programs/membership/", "cluster/", "world/detection", "world/serf-events"),
-  ],
-  topics: [
-    ...library("cluster/topics/", "gossip/topic/", "gossip/ordering/", "gossip/messaging/"),
-    ...simulator("programs/topics/", "campaign/topics", "cluster/topics"),
-  ],
-  messaging: [
-    ...library("core/composition/", "core/multicast/", "cluster/directory/"),
-    ...library("cluster/requests/", "cluster/channels/", "cluster/presence/"),
-    ...simulator("programs/messaging/", "campaign/sessions"),
-  ],
-  maps: [
-    ...gossip("crdt/", "anti-entropy/", "maps/", "scuttlebutt/"),
-    ...library("cluster/maps/"),
-    ...programs("maps/", "snapshots/"),
-    ...simulator("research/anti-entropy/", "scenario/maps", "test/map-lifecycle/"),
-  ],
-  aggregates: [
-    ...gossip("aggregation/"),
-    ...simulator("programs/aggregates/", "crowd/aggregation"),
-  ],
-  agreement: [
-    ...library("coordination/", "cluster/ownership/"),
-    ...simulator("programs/rings/", "campaign/agreement", "test/agreement/"),
-  ],
-  "locks and jobs": [...library("coordination/locks/"), ...programs("locks/", "jobs/")],
-  updates: [...library("coordination/updates/"), ...programs("updates/")],
-  database: [
-    ...library("coordination/database/", "coordination/arbiters/"),
-    ...simulator("programs/database/", "campaign/database", "conformance/database"),
-  ],
-  diagnosis: [...library("cluster/diagnosis/"), ...programs("monitoring/")],
-  codec: [
-    ...library("core/codec/"),
-    ...simulator("programs/encryption/", "campaign/encryption", "scenario/wire-modes"),
-  ],
-  kernel: [...library("core/kernel/", "core/recording/"), ...simulator("cluster/saved")],
-  runtime: [...library("runtime/"), ...simulator("conformance/transport")],
-  createNode: [...library("node/"), ...programs("lifecycle/")],
-  packaging: [...library("entry/"), "scripts/bundle", "checks/packages/build."],
-  simulator: ["packages/simulator/src/"],
-  adapters: ["packages/adapters/src/"],
-  agent: ["packages/agent/src/", "packages/terminal/src/"],
-  lab: ["packages/lab/src/"],
-  pages: ["packages/pages/src/"],
-  fuzzing: ["fuzz/src/"],
-  upgrades: ["checks/promises/"],
+const TESTED_THROUGH = {
+  "gossip/node": `
+    gossip/reliable-broadcast/ gossip/map-relay/ gossip/aggregate-relay/ gossip/topic/
+    gossip/peer-finder/ gossip/overlay/ gossip/hyparview/ gossip/plumtree/ gossip/rumor-mongering/
+    gossip/spanning-tree/`,
+  "gossip/overlay": `
+    gossip/hyparview/ gossip/peer-sampling/ gossip/random-links/ gossip/broadcast/ gossip/plumtree/
+    gossip/rumor-mongering/ gossip/flood/ gossip/direct-mail/ gossip/repair/ crowd/ topology/
+    research/ world/overlay-healing world/partial-views world/peer-sampling`,
+  "gossip/swim": `
+    gossip/detection/ gossip/exits/ gossip/bootstrap/ gossip/serf/ cluster/ world/detection
+    world/serf-events`,
+  "cluster/topics": "gossip/topic/ gossip/ordering/ gossip/messaging/ campaign/topics",
+  "cluster/requests": "core/composition/ core/multicast/ cluster/directory/ campaign/sessions",
+  "cluster/maps": "gossip/crdt/ gossip/anti-entropy/ gossip/maps/ scenario/maps",
+  "coordination/rings": "coordination/agreement/ cluster/ownership/",
+  "coordination/database": "coordination/arbiters/ campaign/database conformance/database",
+  "core/codec": "campaign/encryption scenario/wire-modes",
 };
 
-const PATHS = Object.values(FEATURES)
-  .flat()
-  .toSorted((a, b) => b.length - a.length);
+/** The rows of the table, with paths that are relative to the repository's root. */
+export const SHARED_PATHS = Object.entries(TESTED_THROUGH).flatMap(([feature, paths]) =>
+  paths
+    .trim()
+    .split(/\s+/u)
+    .map((path) => {
+      const isLibrary = /^(?:core|gossip|cluster|coordination)\/./u.test(path);
+      return { feature, path: `packages/${isLibrary ? "hearsay" : "simulator"}/src/${path}` };
+    }),
+);
 
 /**
  * @param {string} file The path relative to the repository root, with "/" as the separator.
  * @returns {string[]}
  */
 export function featuresOf(file) {
-  const longest = PATHS.find((path) => file.startsWith(path));
-  if (longest === undefined) return [];
-  return Object.keys(FEATURES).filter((name) => FEATURES[name]?.includes(longest));
+  const own = FEATURE.exec(file)?.slice(1).find(Boolean);
+  const others = SHARED_PATHS.filter(({ path }) => file.startsWith(path));
+  return own === undefined ? [] : [own, ...others.map(({ feature }) => feature)];
 }
 
 /**

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { root } from "../../scripts/bootstrap.mjs";
 import { treeFiles } from "./changed-files.mjs";
-import { changedFeatures, FEATURES, featuresOf, testsFor } from "./features.mjs";
+import { changedFeatures, featuresOf, SHARED_PATHS, testsFor } from "./features.mjs";
 
 const files = treeFiles(root);
 const slow = files.filter((file) => file.endsWith(".slow.test.ts"));
 
 const LIBRARY = "packages/hearsay/src";
-const CAMPAIGN = "packages/simulator/src/campaign/gossip.slow.test.ts";
+const JOINING = `${LIBRARY}/gossip/node/simulated/joining.slow.test.ts`;
 
 test("each path of the table exists", () => {
-  const paths = Object.values(FEATURES).flat();
+  const paths = SHARED_PATHS.flatMap(({ feature, path }) => [`${LIBRARY}/${feature}/`, path]);
   expect(paths.filter((path) => !files.some((file) => file.startsWith(path)))).toEqual([]);
 });
 
@@ -21,19 +21,22 @@ test("each source and each test of a package belongs to a feature", () => {
 
 test("a change of the gossip node's options selects the slow tests of gossip nodes only", () => {
   const selected = testsFor([`${LIBRARY}/gossip/node/api/gossip-options.ts`], slow);
-  expect(selected).toContain(CAMPAIGN);
-  expect(selected).toContain("packages/simulator/src/programs/gossip/joining.slow.test.ts");
-  expect(selected.filter((file) => !file.includes("/gossip"))).toEqual([]);
+  expect(selected).toContain(JOINING);
+  expect(selected.filter((file) => !file.includes("/gossip/"))).toEqual([]);
 });
 
-test("the innermost folder decides, and can belong to two features", () => {
-  expect(featuresOf(`${LIBRARY}/coordination/locks/new.ts`)).toEqual(["locks and jobs"]);
-  expect(featuresOf(`${LIBRARY}/gossip/topic/new.ts`)).toEqual(["gossip node", "topics"]);
+test("a new folder is a feature, and the table adds the features that test a folder", () => {
+  expect(featuresOf(`${LIBRARY}/cluster/queues/api/new.ts`)).toEqual(["cluster/queues"]);
+  expect(featuresOf(`${LIBRARY}/gossip/topic/new.ts`)).toEqual([
+    "gossip/topic",
+    "gossip/node",
+    "cluster/topics",
+  ]);
 });
 
 test("a changed test selects itself, a helper selects its feature, and a page selects nothing", () => {
-  expect(testsFor([CAMPAIGN], slow)).toEqual([CAMPAIGN]);
-  const helper = "packages/simulator/src/test/gossip-campaign/checkers.ts";
-  expect(changedFeatures([helper])).toEqual(["gossip node"]);
+  expect(testsFor([JOINING], slow)).toEqual([JOINING]);
+  const helper = `${LIBRARY}/gossip/node/test/gossip-stage.ts`;
+  expect(changedFeatures([helper])).toEqual(["gossip/node"]);
   expect(testsFor(["README.md", "checks/promises/README.md"], slow)).toEqual([]);
 });

@@ -23,17 +23,17 @@ const WITH_TOOLS = [
 
 /** Simulations that measure traffic, accuracy or speed in larger clusters. */
 const MEASUREMENTS = [
-  "aggregates/accuracy",
-  "gossip/aged-cluster",
-  "gossip/aggregates",
-  "gossip/links",
-  "gossip/map-traffic",
-  "gossip/maps-at-scale",
-  "gossip/rollout",
-  "gossip/zones",
-  "maps/map-scale",
-  "messaging/many-callers",
-].map((name) => `packages/simulator/src/programs/${name}.slow.test.ts`);
+  "gossip/aggregation/simulated/accuracy",
+  "gossip/node/simulated/aged-cluster",
+  "gossip/node/simulated/aggregates",
+  "gossip/node/simulated/links",
+  "gossip/node/simulated/map-traffic",
+  "gossip/node/simulated/maps-at-scale",
+  "gossip/node/simulated/rollout",
+  "gossip/node/simulated/zones",
+  "cluster/maps/simulated/map-scale",
+  "cluster/requests/simulated/many-callers",
+].map((name) => `packages/hearsay/src/${name}.slow.test.ts`);
 
 /** Trials of the large benchmarks at a small size. */
 const BENCHMARKS = ["hundreds", "thousand"].map((name) => `checks/packages/${name}.slow.test.ts`);

@@ -1,0 +1,30 @@
+/** A leader that reaches its database but hardly any member does not halt the healthy members. */
+import { expect, test } from "vitest";
+import { sized } from "../../../../../../scripts/gate.mjs";
+import { afflict } from "../../../../../simulator/src/test/half-broken.ts";
+import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
+import { VirtualDatabase } from "../../../../../simulator/src/programs/virtual-database.ts";
+
+test.each((["outgoing loss", "incoming loss"] as const).slice(0, sized(1, 2)))(
+  "a leader with %s loses its lock before a healthy member gets it",
+  async (ailment) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const database = new VirtualDatabase(cluster);
+      const sick = await cluster.launch({ name: "sick", database });
+      const held = await sick.acquireLock("x");
+      const a = await cluster.launch({ name: "a", database });
+      const b = await cluster.launch({ name: "b", database });
+      for (const node of [sick, a, b]) {
+        node.on("trouble", () => {});
+        await node.lock("y", () => {});
+      }
+      await cluster.sleep("2s");
+      afflict(cluster, ailment, "sick", ["a", "b"]);
+      const next = await a.acquireLock("x", { timeoutMs: 120_000 });
+      expect(held.signal.aborted).toBe(true);
+      expect(next.token).toBeGreaterThan(held.token);
+      await expect(b.lock("y", () => "ran", { timeoutMs: 3000 })).resolves.toBe("ran");
+    });
+  },
+);

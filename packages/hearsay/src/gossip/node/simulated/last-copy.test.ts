@@ -1,0 +1,100 @@
+/** `close()` of a gossip node hands over maps that the node has only read. */
+import { describe, expect, onTestFinished, test } from "vitest";
+import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
+
+describe.for(["plumtree", "pushpull"] as const)("with %s", (protocol) => {
+  function scene() {
+    const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 5] } });
+    onTestFinished(() => cluster.close());
+    const troubles: string[] = [];
+
+    async function start(name: string) {
+      const node = cluster.createGossip({ name, protocol, discovery: "kubernetes" });
+      node.on("trouble", ({ error }) => troubles.push(`${name}: ${error.code}`));
+      node.map("flags");
+      await node.start();
+      await node.ready();
+      return node;
+    }
+
+    /** Starts a node for each letter. They all have a key whose writer has crashed. */
+    async function startReaders(names: string) {
+      const writer = await start("writer");
+      const readers = [];
+      for (const name of names) readers.push(await start(name));
+      await writer.map("flags").set("checkout", "new");
+      await cluster.sleep("5s");
+      await cluster.kill("writer");
+      await cluster.sleep("10s");
+      return readers;
+    }
+
+    async function timeToClose(nodes: { close(): Promise<void> }[]) {
+      const startedAt = cluster.now();
+      await Promise.all(nodes.map((node) => node.close()));
+      return cluster.now() - startedAt;
+    }
+
+    return { cluster, troubles, start, startReaders, timeToClose };
+  }
+
+  test.for(["a", "abc"])("the last copy reaches a paused successor: %s", async (names) => {
+    const { cluster, troubles, start, startReaders, timeToClose } = scene();
+    await cluster.run(async () => {
+      const readers = await startReaders(names);
+      const successor = await start("successor");
+      cluster.pause("successor", "2s");
+      expect(successor.map("flags").has("checkout")).toBe(false);
+      expect(await timeToClose(readers)).toBeLessThan(3000);
+      expect(successor.map("flags").get("checkout")).toBe("new");
+      expect(troubles).toEqual([]);
+    });
+  });
+
+  test("close() reports a last copy that no peer confirms", async () => {
+    const { cluster, troubles, start, startReaders, timeToClose } = scene();
+    await cluster.run(async () => {
+      const readers = await startReaders("a");
+      await start("successor");
+      cluster.pause("successor", "20s");
+      await timeToClose(readers);
+      expect(troubles).toEqual(["a: ERR_TIMEOUT"]);
+    });
+  });
+
+  test("the last copy reaches a seed that restarts during a short outage", async () => {
+    const { cluster, troubles } = scene();
+    const start = async (name: string) => {
+      const node = cluster.createGossip({ name, protocol, seeds: ["seed"] });
+      node.on("trouble", ({ error }) => troubles.push(error.code));
+      const got: unknown[] = [];
+      node.topic("news").subscribe(({ value }) => void got.push(value));
+      const flags = node.map("flags");
+      await node.start();
+      return { node, flags, got };
+    };
+    await cluster.run(async () => {
+      const [first, app] = [await start("seed"), await start("app")];
+      await app.flags.ready();
+      await app.flags.set("dark", true);
+      await cluster.sleep("10s");
+      await first.node.close();
+      await cluster.sleep("1s");
+      cluster.partition(["seed"], ["app"]);
+      cluster.setTimeout(() => cluster.repair(), 700);
+      const second = await start("seed");
+      await app.node.topic("news").publish("last");
+      await app.node.close();
+      expect([second.flags.get("dark"), second.got]).toEqual([true, ["last"]]);
+      expect(troubles).not.toContain("ERR_TIMEOUT");
+    });
+  });
+
+  test("readers that all close together reach no timeout", async () => {
+    const { cluster, troubles, startReaders, timeToClose } = scene();
+    await cluster.run(async () => {
+      expect(await timeToClose(await startReaders("abcdefgh"))).toBeLessThan(3000);
+      expect(troubles).toEqual([]);
+    });
+  });
+});
