@@ -5,7 +5,7 @@
  *
  *     npm run build && node bench/locks/ownership.mjs [seeds=3] [nodes=5] [--write]
  *
- * It prints CSV. `--write` also replaces the table in docs/internals/rings.md. The number of nodes
+ * It prints CSV. `--write` also replaces the table in docs/protocols/rings.md. The number of nodes
  * must be a multiple of 5; with 150 nodes, each fault takes minutes.
  * @module
  */
@@ -13,7 +13,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { FAULTS, measure, POLICIES } from "./ownership-trials.mjs";
 import { quantile } from "../harness/measure.mjs";
 
-const PAGE = new URL("../../docs/internals/rings.md", import.meta.url);
+const PAGE = new URL("../../docs/protocols/rings.md", import.meta.url);
 const HEAD =
   "nodes,fault,policy,two_acted_median_s,two_acted_worst_s,none_acted_median_s,none_acted_worst_s";
 /** The policies of each table column. Policies share a column if their results differ little. */
@@ -40,7 +40,7 @@ async function measureFault(fault, size, seeds) {
 const spread = (ms) => [0.5, 1].map((q) => (quantile(ms, q) / 1000).toFixed(1));
 
 /**
- * Builds the table for docs/internals/rings.md, which shows the worst run of each fault.
+ * Builds the table for docs/protocols/rings.md, which shows the worst run of each fault.
  * @param {readonly string[]} csv
  */
 function tableOf(csv) {

@@ -5,7 +5,7 @@
  *                              └──▶ the ring's grant ──┘
  *
  * The ring's grant is needed only while nodes without the database take part.
- * @see docs/internals/rings.md#ticks-as-rows
+ * @see docs/protocols/rings.md#ticks-as-rows
  * @module
  */
 import { TICK_MEMORY_FACTOR } from "../protocol/index.ts";

@@ -6,7 +6,7 @@
  * therefore always contains everything that the node has promised. A write never replaces a state
  * that this process has not read, because such a state belongs to an earlier process or to another
  * process that shares the store.
- * @see docs/internals/maps.md#votes-on-disk
+ * @see docs/protocols/agreement.md#vote-files
  * @module
  */
 import { crc32, encodeUtf8 } from "../../../core/codec/index.ts";

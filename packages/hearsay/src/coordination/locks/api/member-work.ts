@@ -1,7 +1,7 @@
 /**
  * One member's answer to the request `hearsay.work`: its own jobs, locks and rings, as JSON.
  * All times are durations, so that they do not depend on the members' clocks.
- * @see docs/internals/rings.md#the-work-of-the-cluster
+ * @see docs/protocols/rings.md#jobs
  * @module
  */
 import type { RingView } from "../../rings/api/ring-view.ts";

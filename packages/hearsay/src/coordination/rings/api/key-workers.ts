@@ -5,7 +5,7 @@
  * A node declares such rings in the directory, and owns no keys until its declaration arrives. A
  * late declaration therefore gives a key two owners, but never none. A member of 0.8 declares
  * nothing, and owns keys of every ring.
- * @see docs/internals/rings.md#who-owns-keys
+ * @see docs/protocols/rings.md#who-owns-keys
  * @module
  */
 import type { DirectoryCommand } from "../../../cluster/directory/index.ts";

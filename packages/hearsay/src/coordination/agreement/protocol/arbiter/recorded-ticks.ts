@@ -2,7 +2,7 @@
  * The ticks in an arbiter's record. A tick is committed only when the record lists it, so the node
  * that takes over the record inherits the ticks, even from a cluster that has crashed or that the
  * node has never met.
- * @see docs/internals/arbiters.md#ticks-in-the-record
+ * @see docs/protocols/agreement.md#ticks-in-the-record
  * @module
  */
 import { encodeUtf8 } from "../../../../core/codec/index.ts";

@@ -6,7 +6,7 @@
  * leader stores the last time when that was the case in the arbiter's record (`sharedAt`). This
  * also informs nodes that start later, and clusters that share only the database. A record without
  * `sharedAt` was written by a leader that does not claim rows.
- * @see docs/internals/rings.md#ticks-as-rows
+ * @see docs/protocols/rings.md#ticks-as-rows
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
