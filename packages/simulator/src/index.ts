@@ -13,7 +13,7 @@ export { Network } from "./network/network.ts";
 export type { NodeCounts } from "./world/node-counts.ts";
 export * from "./programs/index.ts";
 export { around, between, EVERYWHERE, way } from "./network/place.ts";
-export type { Place, Protocol } from "./network/place.ts";
+export type { Place, Protocol, Rejection } from "./network/place.ts";
 export type {
   HostCounts,
   Memory,
@@ -37,6 +37,7 @@ export { hearPassage } from "./time/passage.ts";
 export type { Passage } from "./time/passage.ts";
 export * from "./topology/index.ts";
 export type { TraceOptions } from "./world/trace.ts";
+export type { PauseOptions } from "./world/virtual-host.ts";
 export type { WireMode } from "./network/udp.ts";
 export * from "./world/world.ts";
 export type { WorldEvent, WorldOptions, WorldSend } from "./world/world-options.ts";

@@ -3,22 +3,23 @@
  *
  *     reach        drops all traffic; see reach.ts
  *     block        drops UDP or TCP
+ *     reject       drops UDP and TCP, and answers the sender of a stream segment
  *     mtu          silently drops larger datagrams
  *     black hole   drops larger packets: a datagram is lost, and a stream stalls
  *     clog         holds all traffic until the link is unclogged
  *
  * @module
  */
-import type { Protocol } from "./place.ts";
+import type { Protocol, Rejection } from "./place.ts";
 import { Reach } from "./reach.ts";
 import { WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 
 export class Obstacles {
   readonly reach: Reach = new Reach();
-  readonly #blocked: Readonly<Record<Protocol, WayMap<true>>> = {
-    udp: new WayMap<true>(),
-    tcp: new WayMap<true>(),
+  readonly #blocked: Readonly<Record<Protocol, WayMap<Rejection | "drop">>> = {
+    udp: new WayMap(),
+    tcp: new WayMap(),
   };
   readonly #clogged = new WayMap<true>();
   /** The maximum size of a datagram on each link, in bytes. */
@@ -33,7 +34,12 @@ export class Obstacles {
   }
 
   block(protocol: Protocol, ways: readonly Way[]): void {
-    for (const way of ways) this.#blocked[protocol].set(way, true);
+    for (const way of ways) this.#blocked[protocol].set(way, "drop");
+  }
+
+  reject(answer: Rejection, ways: readonly Way[]): void {
+    this.block("udp", ways);
+    for (const way of ways) this.#blocked.tcp.set(way, answer);
   }
 
   /** Unblocks these links, and all links that they include. */
@@ -80,7 +86,15 @@ export class Obstacles {
   }
 
   blocks(protocol: Protocol, from: number, to: number): boolean {
-    return from !== to && this.#blocked[protocol].get(from, to) === true;
+    return from !== to && this.#blocked[protocol].get(from, to) !== undefined;
+  }
+
+  /** Returns the firewall's answer to a stream segment. A cut or clogged link hides the firewall. */
+  rejection(from: number, to: number): Rejection | undefined {
+    const answer = this.#blocked.tcp.get(from, to);
+    if (from === to || answer === undefined || answer === "drop") return undefined;
+    const isReached = this.reach.reaches(from, to) && this.reach.reaches(to, from);
+    return isReached && !this.clogs(from, to) ? answer : undefined;
   }
 
   clogs(from: number, to: number): boolean {

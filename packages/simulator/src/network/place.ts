@@ -21,6 +21,9 @@ export type Place =
 /** The protocols that a firewall distinguishes. */
 export type Protocol = "udp" | "tcp";
 
+/** How a firewall answers a packet that it rejects: with a TCP reset, or with an ICMP error. */
+export type Rejection = "reset" | "icmp";
+
 /** All links between all nodes. */
 export const EVERYWHERE: Place = { kind: "everywhere" };
 

@@ -36,6 +36,7 @@ import { rngOfSeed } from "../time/seed.ts";
 import { Fleet } from "../world/fleet.ts";
 import type { WorldLinks } from "../world/world-links.ts";
 import { EventLoop } from "../world/event-loop.ts";
+import type { PauseOptions } from "../world/virtual-host.ts";
 import { optionNames } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
 import { bindTo } from "./globals/bound-node.ts";
@@ -378,6 +379,30 @@ export class VirtualCluster {
   }
 
   /**
+   * Kills a node's process and removes its address, as the end of a container does. Dials are
+   * refused for `refusedFor`, by default 50 ms. Then nothing answers, until a process listens at
+   * that address again.
+   */
+  async vanish(target: NodeOrName, refusedFor?: number | string): Promise<void> {
+    const { host } = this.#hostedOf(target);
+    const afterMs = refusedFor === undefined ? undefined : msOf(refusedFor, "refusedFor");
+    const killed = this.kill(target);
+    this.#transcript.log("test", `vanish ${host.name}`);
+    host.vanish(afterMs);
+    return killed;
+  }
+
+  /**
+   * Restarts a TCP proxy in front of a node. Both ends of each of the node's connections see an
+   * orderly close, and dials to and from the node are refused for `time`. Datagrams pass.
+   */
+  restartProxy(target: NodeOrName, time: number | string): void {
+    const { host } = this.#hostedOf(target);
+    host.restartProxy(msOf(time));
+    this.#transcript.log("test", `restart the proxy of ${host.name} for ${time}`);
+  }
+
+  /**
    * Restarts a node with the same options, program and disk. A running node is killed first. For a
    * process from `spawn`, waits until the program has created its node.
    * @returns the new node; the old node stays stopped
@@ -397,11 +422,11 @@ export class VirtualCluster {
   }
 
   /** Pauses a node's process, as SIGSTOP does, for the given time or until `resume`. */
-  pause(target: NodeOrName, time?: number | string): void {
+  pause(target: NodeOrName, time?: number | string, options?: PauseOptions): void {
     const host = this.#hostedOf(target).host;
     const { loop } = host;
+    host.pause(options);
     this.#transcript.log("test", `pause ${host.name}`);
-    host.pause();
     if (time !== undefined) this.setTimeout(() => loop.resume(), time);
   }
 

@@ -53,6 +53,9 @@ const SOCKET_BUFFER_BYTES = 212_992;
  */
 const DATAGRAM_CHARGE_BYTES = 900;
 
+/** Linux queues one more connection than the backlog, which is 511 in Node.js. */
+const ACCEPT_QUEUE = 512;
+
 type Task = () => void;
 
 export class EventLoop implements Clock {
@@ -67,6 +70,8 @@ export class EventLoop implements Clock {
   readonly #lateTimers: LoopTimer[] = [];
   readonly #waiting: { readonly task: Task; readonly charge: number }[] = [];
   #buffered = 0;
+  /** The number of connections that have arrived during the current pause. */
+  #unaccepted = 0;
   #state: "running" | "paused" | "ended" = "running";
   /** The milliseconds that each callback takes. */
   #workMs = 0;
@@ -156,14 +161,23 @@ export class EventLoop implements Clock {
     return true;
   }
 
+  /** Reserves a place in the accept queue. Returns false if the process is paused and has none. */
+  admit(): boolean {
+    return !this.isPaused || this.#unaccepted++ < ACCEPT_QUEUE;
+  }
+
   /** Queues a callback. The loop must not be idle. */
   enqueue(task: Task): void {
     this.#waiting.push({ task, charge: 0 });
   }
 
   /** Pauses the process, as SIGSTOP does. */
-  pause(): void {
-    if (this.#state === "running") this.#state = "paused";
+  pause(fillsAcceptQueue = false): void {
+    if (this.#state === "running") {
+      this.#state = "paused";
+      this.#unaccepted = 0;
+    }
+    if (fillsAcceptQueue) this.#unaccepted = ACCEPT_QUEUE;
   }
 
   /** Resumes a paused process, as SIGCONT does. */

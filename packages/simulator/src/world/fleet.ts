@@ -155,6 +155,7 @@ export class Fleet implements HostSurroundings {
 
   /** Clears all faults of the network and the hosts, except for crashes and clock jumps. */
   calm(): void {
+    this.tcp.outages.restoreProxies();
     this.links.calm();
     for (const host of this.hosts) {
       host.resume();

@@ -37,7 +37,7 @@ import { HostStreams } from "./host-streams.ts";
 import type { StreamUser } from "./host-streams.ts";
 import type { HostCounts, Memory, NodeContext, NodeEnvelopes, NodeSpec } from "./node-spec.ts";
 import type { Trace } from "./trace.ts";
-import type { Guest, VirtualHost } from "./virtual-host.ts";
+import type { Guest, PauseOptions, VirtualHost } from "./virtual-host.ts";
 import type { WorldSend } from "./world-options.ts";
 import type { Socket } from "../network/socket.ts";
 import { inputOf, poison } from "../network/udp.ts";
@@ -197,9 +197,9 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   }
 
   /** @throws HearsayError `ERR_STATE` if the node is down */
-  pause(): void {
+  pause(options?: PauseOptions): void {
     if (!this.host.alive) throw this.#stateError("running", "down");
-    this.host.pause();
+    this.host.pause(options);
   }
 
   /** @throws HearsayError `ERR_STATE` unless the node is paused */

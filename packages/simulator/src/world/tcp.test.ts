@@ -93,12 +93,6 @@ test("a dial that is given up before it arrives is never heard of", () => {
   expect(toys.after(100)).toEqual([]);
 });
 
-test("a crash resets the streams of the process", () => {
-  const toys = connected();
-  toys.world.crash("b");
-  expect(toys.after(100)).toEqual(["40 a 1 failed reset"]);
-});
-
 test("a dial to a crashed process on a live host is refused", () => {
   const toys = new ToyWorld("a b");
   toys.world.crash("b");

@@ -16,11 +16,30 @@ import type { Address, Instant, Rng, StreamId } from "../../../hearsay/src/core/
 import type { Socket, TcpHost } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
 import type { Datagram, UdpHost } from "../network/udp.ts";
+import { optionNames } from "../option-tables.ts";
+import type { OptionNames } from "../option-tables.ts";
 import { checkCycle } from "../time/cycle.ts";
 import type { Due } from "../time/timeline.ts";
 import { EventLoop } from "./event-loop.ts";
 import type { LoopOptions, LoopSurroundings } from "./event-loop.ts";
 import { HostClock, MAX_DRIFT } from "./host-clock.ts";
+
+/** Options of `pause`. */
+export interface PauseOptions {
+  /**
+   * Whether the accept queue is full from the start, so that all dials hang. Otherwise the first
+   * 512 dials connect.
+   * @default false
+   */
+  readonly fullAcceptQueue?: boolean;
+}
+
+export const PAUSE_OPTIONS: OptionNames<PauseOptions> = optionNames<PauseOptions>({
+  fullAcceptQueue: "true or false",
+});
+
+/** How long a killed container refuses dials before its network namespace is removed. */
+const TEARDOWN_MS = 50;
 
 /** The code that listens on the sockets of a host. The event loop calls it. */
 export interface Guest {
@@ -109,6 +128,7 @@ export class VirtualHost implements UdpHost, TcpHost {
     if (this.seenAs === this.#address) this.seenAs = address;
     this.#address = address;
     this.#guest = guest;
+    this.#around.tcp.listen(this);
   }
 
   /** Detaches a guest that has closed its sockets. The guest's process keeps running. */
@@ -117,7 +137,7 @@ export class VirtualHost implements UdpHost, TcpHost {
   }
 
   /**
-   * Kills the process, as `kill -9` does. The operating system resets the streams, and the process
+   * Kills the process, as `kill -9` does. The operating system closes the streams, and the process
    * runs no more code.
    */
   kill(): void {
@@ -127,12 +147,27 @@ export class VirtualHost implements UdpHost, TcpHost {
     this.#around.counts.crashes++;
   }
 
-  /** Pauses the process, as SIGSTOP does. */
-  pause(): void {
+  /** Removes the address after a `kill`, as the end of a container does. */
+  vanish(afterMs: number = TEARDOWN_MS): void {
+    this.#around.tcp.vanish(this, afterMs);
+  }
+
+  /** Restarts a TCP proxy in front of the host. */
+  restartProxy(downMs: number): void {
+    this.#around.tcp.restartProxy(this, downMs);
+  }
+
+  /** Pauses the process, as SIGSTOP does. @throws HearsayError `ERR_OPTION` */
+  pause(options: PauseOptions = {}): void {
+    PAUSE_OPTIONS.resolve(options);
+    const { fullAcceptQueue = false } = options;
+    if (typeof fullAcceptQueue !== "boolean") {
+      throw optionError("fullAcceptQueue", "true or false", fullAcceptQueue);
+    }
     this.#around.counts.pauses++;
     this.#pauses++;
     this.#pausedAt = this.now;
-    this.#loop.pause();
+    this.#loop.pause(fullAcceptQueue);
   }
 
   /** Resumes a paused process, as SIGCONT does. */
@@ -189,6 +224,10 @@ export class VirtualHost implements UdpHost, TcpHost {
     if (guest === undefined) return;
     this.#around.received?.(this, input.type === "chunk" ? input.bytes : input.type);
     this.#loop.take(() => guest.onStream(socket, input));
+  }
+
+  admit(): boolean {
+    return this.#loop.admit();
   }
 
   nextAccepted(): StreamId {

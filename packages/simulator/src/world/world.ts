@@ -45,6 +45,7 @@ import type { MachineSurroundings } from "./hosted-machine.ts";
 import type { NodeCounts } from "./node-counts.ts";
 import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts";
 import { Trace } from "./trace.ts";
+import type { PauseOptions } from "./virtual-host.ts";
 import type { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
 import { checkLiteral } from "../option-tables.ts";
@@ -154,9 +155,28 @@ export class World<T extends Tenant = Tenant> {
     this.#node(name).command(tenant, command);
   }
 
-  /** Kills a node's process, as `kill -9` does. Its streams are reset. */
+  /** Kills a node's process, as `kill -9` does. Its idle streams end with a FIN. */
   crash(name: string): void {
     this.#node(name).kill();
+  }
+
+  /**
+   * Kills a node's process and removes its address, as the end of a container does. Dials are
+   * refused for `refusedMs`, by default 50. Then nothing answers, until a node starts there again.
+   */
+  vanish(name: string, refusedMs?: number): void {
+    checkTime(refusedMs ?? 0);
+    this.crash(name);
+    this.#fleet.get(name).vanish(refusedMs);
+  }
+
+  /**
+   * Restarts a TCP proxy in front of a node. Both ends of each of the node's streams get a FIN, and
+   * dials to and from the node are refused for `downMs`. Datagrams pass.
+   */
+  restartProxy(name: string, downMs: number): void {
+    checkTime(downMs);
+    this.#fleet.get(name).restartProxy(downMs);
   }
 
   /**
@@ -248,11 +268,11 @@ export class World<T extends Tenant = Tenant> {
    * Pauses a node's process, as SIGSTOP does, for `forMs` or until `resume`. Inputs are queued
    * until the socket's buffer is full.
    */
-  pause(name: string, forMs?: number): void {
+  pause(name: string, forMs?: number, options?: PauseOptions): void {
     const node = this.#node(name);
     const { host } = node;
-    if (forMs !== undefined && !(forMs >= 0)) throw optionError("ms", "a time of 0 or more", forMs);
-    node.pause();
+    checkTime(forMs ?? 0);
+    node.pause(options);
     if (forMs === undefined) return;
     const { pauses } = host;
     this.after(forMs, () => {
@@ -317,7 +337,7 @@ export class World<T extends Tenant = Tenant> {
 
   /** Advances virtual time by `ms`. */
   run(ms: number): void {
-    if (!(ms >= 0)) throw optionError("ms", "a time of 0 or more", ms);
+    checkTime(ms);
     this.#timeline.run(later(this.now, ms));
   }
 
@@ -326,7 +346,7 @@ export class World<T extends Tenant = Tenant> {
    * checked after every event.
    */
   runUntil(predicate: () => boolean, maxMs: number): boolean {
-    if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
+    checkTime(maxMs);
     const end = later(this.now, maxMs);
     if (predicate()) return true;
     while (this.#timeline.nextAt <= end && this.#timeline.nextAt < NEVER) {
@@ -391,6 +411,10 @@ export class World<T extends Tenant = Tenant> {
     if (node === undefined) throw unknownNameError(name);
     return node;
   }
+}
+
+function checkTime(ms: number): void {
+  if (!(ms >= 0)) throw optionError("ms", "a time of 0 or more", ms);
 }
 
 /** This envelope is stateless, so all nodes share one instance. */
