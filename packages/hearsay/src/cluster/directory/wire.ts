@@ -18,6 +18,7 @@ import type {
   Instant,
   MessageType,
   Rng,
+  PathQueries,
   RouteEffects,
 } from "../../core/kernel/index.ts";
 import { EVERY_ZONE } from "../../core/multicast/index.ts";
@@ -135,5 +136,5 @@ export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
 export interface DirectoryContext {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: DirectoryEffects<DirectoryMessage> & RouteEffects;
+  readonly effects: DirectoryEffects<DirectoryMessage> & RouteEffects & PathQueries;
 }

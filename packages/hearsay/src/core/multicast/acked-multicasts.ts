@@ -15,7 +15,7 @@
  * @module
  */
 import { Deadlines, later, LazyMap, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
+import type { Instant, PathQueries, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
@@ -39,7 +39,7 @@ export const PROBE_TICKET = 0;
 
 interface MulticastContext {
   readonly now: Instant;
-  readonly effects: Partial<Pick<SessionEffects, "flush">> & RouteEffects;
+  readonly effects: Partial<Pick<SessionEffects, "flush">> & RouteEffects & PathQueries;
 }
 
 /**

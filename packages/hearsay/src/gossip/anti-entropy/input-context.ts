@@ -4,7 +4,13 @@
  * @module
  */
 import { DecodeError } from "../../core/kernel/index.ts";
-import type { Instant, Rng, RouteEffects, SessionEffects } from "../../core/kernel/index.ts";
+import type {
+  Instant,
+  PathQueries,
+  Rng,
+  RouteEffects,
+  SessionEffects,
+} from "../../core/kernel/index.ts";
 import type { TenantEffects } from "../../core/kernel/index.ts";
 import type { AntiEntropyEvent } from "./store.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
@@ -20,7 +26,8 @@ export interface InputContext {
   readonly effects: TenantEffects<AntiEntropyMessage> &
     Pick<SessionEffects<AntiEntropyMessage>, "post"> &
     Partial<Pick<SessionEffects, "flush">> &
-    RouteEffects;
+    RouteEffects &
+    PathQueries;
 }
 
 /** Runs `act`, which decodes bytes from the network. A `DecodeError` is counted as a drop. */

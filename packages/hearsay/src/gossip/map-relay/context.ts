@@ -3,7 +3,7 @@
  * input.
  * @module
  */
-import type { Instant, Rng, RouteEffects, TenantEffects } from "../../core/kernel/index.ts";
+import type { Instant, PathQueries, Rng, TenantEffects } from "../../core/kernel/index.ts";
 import type { AntiEntropyCommand, AntiEntropyEvent } from "../anti-entropy/index.ts";
 import type { MapEvent } from "../maps/protocol/index.ts";
 import type { RelayMessage } from "./wire.ts";
@@ -36,7 +36,7 @@ export interface MapRelayEvent {
 export interface RelayContext {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: TenantEffects<RelayMessage> & RouteEffects;
+  readonly effects: TenantEffects<RelayMessage> & PathQueries;
 }
 
 export function notifyMaps({ effects }: RelayContext, event: MapRelayEvent["event"]): void {

@@ -7,7 +7,7 @@
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
-import type { Instant, PeerId, RouteEffects } from "../../core/kernel/index.ts";
+import type { Instant, PathQueries, PeerId } from "../../core/kernel/index.ts";
 
 interface Backlog {
   readonly since: Instant;
@@ -40,7 +40,7 @@ export class Backlogs {
   }
 
   /** Whether the peer is sending a backlog, and has been doing so for at least `forMs`. */
-  isArriving(peer: PeerId, now: Instant, links: RouteEffects, forMs = 0): boolean {
+  isArriving(peer: PeerId, now: Instant, links: PathQueries, forMs = 0): boolean {
     const backlog = this.byPeer.get(peer);
     if (backlog === undefined || now - backlog.since < forMs) return false;
     if (now - (links.receivedAt?.(peer) ?? -Infinity) < backlog.pauseMs) return true;

@@ -10,7 +10,7 @@
  * @module
  */
 import { Deadlines, later, NEVER } from "../../core/kernel/index.ts";
-import type { Instant, PeerId, RouteEffects } from "../../core/kernel/index.ts";
+import type { Instant, PathQueries, PeerId } from "../../core/kernel/index.ts";
 import { keyOf } from "../broadcast/publication.ts";
 import type { PublicationId } from "../broadcast/publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
@@ -155,7 +155,7 @@ export class MissingPublications {
    * Returns the next due request, if any, and restarts its timer. A payload without further
    * announcers is forgotten.
    */
-  takeDue(now: Instant, links: RouteEffects, progress: Progress): Request | undefined {
+  takeDue(now: Instant, links: PathQueries, progress: Progress): Request | undefined {
     for (;;) {
       const key = this.deadlines?.takeDue(now);
       const missing = key === undefined ? undefined : this.missing?.get(key);

@@ -56,10 +56,10 @@ import {
 } from "../../core/kernel/index.ts";
 import type {
   Instant,
+  PathQueries,
   PeerId,
   Peers,
   Rng,
-  RouteEffects,
   Saved,
   TenantEffects,
   TenantInput,
@@ -129,7 +129,7 @@ export interface PlumtreeOptions {
   readonly peers?: Pick<Peers, "understands">;
 }
 
-type Effects = TenantEffects<PlumtreeMessage> & RouteEffects;
+type Effects = TenantEffects<PlumtreeMessage> & PathQueries;
 
 /** The fields of a received payload that shape the tree; for a batch, those of its last payload. */
 type Arrival = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree"> &
@@ -264,7 +264,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   /** Whether a long backlog of this origin's publications is arriving. @internal */
-  isCatchingUp(origin: string, now: Instant, links: RouteEffects): boolean {
+  isCatchingUp(origin: string, now: Instant, links: PathQueries): boolean {
     const parent = this.trees.parentOf(origin);
     return this.backlogs?.isArriving(parent, now, links, RESPONSE_MS) === true;
   }

@@ -4,10 +4,10 @@
  */
 import type {
   Instant,
+  PathQueries,
   PeerId,
   Peers,
   Rng,
-  RouteEffects,
   TenantEffects,
 } from "../../core/kernel/index.ts";
 import type { PublicationId } from "../broadcast/publication.ts";
@@ -28,7 +28,7 @@ export interface PacedBroadcast {
   pacedLink(peer: PeerId): PageWindow | undefined;
   isWaitedFor(now: Instant): boolean;
   isOnItsWay(id: PublicationId, peer: PeerId, now: Instant): boolean;
-  isCatchingUp(origin: string, now: Instant, links: RouteEffects): boolean;
+  isCatchingUp(origin: string, now: Instant, links: PathQueries): boolean;
 }
 
 export interface RepairState {
@@ -45,7 +45,7 @@ export interface RepairState {
 export interface RepairContext {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: TenantEffects<ReliableMessage> & RouteEffects;
+  readonly effects: TenantEffects<ReliableMessage> & PathQueries;
 }
 
 /** Whether a publisher's messages are arriving in a backlog, so that a fetch would repeat them. */

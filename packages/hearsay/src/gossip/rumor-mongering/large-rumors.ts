@@ -31,9 +31,9 @@ import {
 import type {
   Instant,
   NodeEvent,
+  PathQueries,
   PeerId,
   Rng,
-  RouteEffects,
   Saved,
   TenantEffects,
   TenantInput,
@@ -248,7 +248,7 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   #request(
     unseen: readonly PublicationId[],
     now: Instant,
-    effects: Effects & RouteEffects,
+    effects: Effects & PathQueries,
   ): PublicationId[] {
     for (const [key, until] of this.requested) {
       // A payload that is still arriving is not requested again.

@@ -37,6 +37,7 @@ import type {
   DirectoryEffects,
   Instant,
   MessageType,
+  PathQueries,
   RouteEffects,
 } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
@@ -252,5 +253,5 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
 /** The context that the components of `PubSub` get with each input. */
 export interface PubSubContext {
   readonly now: Instant;
-  readonly effects: DirectoryEffects<PubSubMessage> & RouteEffects;
+  readonly effects: DirectoryEffects<PubSubMessage> & RouteEffects & PathQueries;
 }

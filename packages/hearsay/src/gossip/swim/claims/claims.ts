@@ -43,10 +43,10 @@ import type {
   Instant,
   InternalSignal,
   NodeSignal,
+  PathQueries,
   PeerId,
   Peers,
   ProbeSeq,
-  RouteEffects,
 } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
@@ -480,7 +480,7 @@ export class Claims implements SuspicionEffects {
   /** A process that has moved to another cluster may still use a link, but is no longer a member. */
   receivedAt({ peer, reason }: Member): number {
     if (reason.type === "otherCluster") return -Infinity;
-    return (this.#call.effects as RouteEffects).receivedAt?.(peer) ?? -Infinity;
+    return (this.#call.effects as PathQueries).receivedAt?.(peer) ?? -Infinity;
   }
 
   /** Declares a member dead because it has not refuted a suspicion in time. */
