@@ -1,11 +1,13 @@
 /**
- * Detects that the data of stores is queueing on the way to this node. What seems to be missing is
- * then probably in that queue, and asking for it again would make it cross the line twice.
+ * Estimates whether store data is queued on the path to this node. Rows that seem to be missing are
+ * then probably in that queue, and requesting them again would transfer them twice.
  *
- * A full line is nearly always in the middle of a message, and a line with spare capacity almost
- * never is. Each question therefore takes one sample of the connections. A question that a datagram
- * has caused can miss the queue, because the datagram waited on the line behind a whole message. A
- * change that was slow to arrive is therefore a sample too.
+ * Invariant: `isQueueing` is true only while the latest _sample_ is recent. A sample is a time at
+ * which a message was partly received, which is nearly always the case on a saturated link, and
+ * rarely on any other.
+ *
+ * The estimate affects only cost. Callers use it to choose a session or to postpone a request, and
+ * each of them limits the postponement.
  * @module
  */
 import { LazyMap, RESPONSE_MS, SilenceTimer } from "../../core/kernel/index.ts";
@@ -13,19 +15,25 @@ import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { InputContext } from "./input-context.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 
-/** The least time for which a sample counts. It bridges the retransmission of a lost segment. */
+/** The minimum lifetime of a sample, which covers the retransmission of a lost TCP segment. */
 const SAMPLE_MS = 1.5 * RESPONSE_MS;
 /**
- * The frames of a peer count for this long after the last message about a store. The largest
- * message takes half of this time at 256 kbit/s.
+ * A peer's frames provide samples for this long after `expect`. The largest message takes half of
+ * this time at 256 kbit/s.
  */
 const SOURCE_MS = 16 * RESPONSE_MS;
-/** A change that takes this long from its first to its last byte has filled a slow line. */
+/**
+ * A change that takes this long from its first to its last byte is a sample too. Otherwise a call
+ * of `isQueueing` that a datagram causes could miss the queue, because the datagram arrives between
+ * two messages.
+ */
 const SLOW_CHANGE_MS = 50;
 
 export class Inflow {
   readonly #streams: Pick<ThrottledSender, "arrivingAt">;
-  /** The peers that may be sending the data of stores, and since when, oldest first. */
+  /**
+   * The peers that may be sending store data, with the time of the latest `expect`, oldest first.
+   */
   private readonly sources = new LazyMap<PeerId, Instant>();
   private arrivingAt = -Infinity;
   private silence = new SilenceTimer();

@@ -1,20 +1,15 @@
 /**
- * Before a node exits, it finds for each of its maps a neighbour that has all rows. That neighbour
- * hands the rows over in turn when it closes. anti-entropy/hand-over-answers.ts implements the
- * receiving side.
+ * Hands the maps of a closing node over to its neighbours. anti-entropy/hand-over-answers.ts
+ * implements the receiving side.
  *
- * Each neighbour that is asked fetches the rows that it lacks, so the node asks one neighbour at a
- * time. It asks the next neighbour after a refusal, and all neighbours after silence. A neighbour
- * that answers may still be too slow, so further neighbours follow at doubling intervals.
+ * Invariant: `advance` returns true only if, for each map with rows, a current neighbour has
+ * confirmed the map's current version. This applies whichever node wrote the rows, because a node
+ * that once had them may have exited. One confirmation is enough, so a crash of that neighbour can
+ * still lose the rows. `MapRelay` also lets a node exit if it is alone, or at the timeout.
  *
- * A node that once had the rows may no longer have them. Every map with rows therefore needs a
- * confirmation, whichever node wrote the rows, and a confirmation counts only while its sender is a
- * neighbour.
- *
- * Nodes that close at the same time could confirm to each other and then all exit. To prevent this,
- * a confirmation counts only if this node has sent no confirmation itself since its request, and a
- * closing node answers only nodes with a lower name. The rows thus move to the closing node with
- * the highest name, which needs a neighbour that keeps running.
+ * Nodes that close together must not rely on each other. Confirming another node's rows therefore
+ * raises this node's version, and a closing node answers only nodes with a lower name. The rows
+ * thus move to the closing node with the highest name, which needs a neighbour that keeps running.
  * @module
  */
 import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
@@ -41,11 +36,14 @@ export function pullRequest({ name, index }: MapStore, ticket: number): HandOver
 
 /** The least wait for an answer, in addition to two round trips. */
 const ANSWER_MS = 50;
-/** With this first interval, five neighbours are asked within half of the time. */
+/**
+ * The first interval, as a share of the timeout. Five neighbours are then asked within half of the
+ * timeout.
+ */
 const FIRST_SHARE = 1 / 32;
 
 interface Request {
-  /** The version of the store's unreplicated writes, which also serves as the ticket. */
+  /** The version that a confirmation must cover, which is also the request's ticket. */
   readonly version: number;
   readonly answers: Map<PeerId, HandOverAnswer["state"] | "asked">;
 }
@@ -55,7 +53,6 @@ export class MapHandOver {
   private readonly requests = new Map<string, Request>();
   /** The neighbours that get the requests. */
   private readonly asked = new Set<PeerId>();
-  /** The time of the latest request. */
   private askedAt = 0 as Instant;
   private nextAt = 0 as Instant;
   private readonly intervalMs: number;
@@ -112,7 +109,11 @@ export class MapHandOver {
       .map(([peer]) => peer);
   }
 
-  /** Returns how many further neighbours are asked now. */
+  /**
+   * Returns how many further neighbours to ask. Each of them fetches the missing rows, so the node
+   * adds only one after a refusal, and one at doubling intervals in case the others are slow. If
+   * all are silent, it asks every neighbour.
+   */
   #countDue(pending: readonly MapStore[], { now, effects }: RelayContext): number {
     let count = Number(now >= this.nextAt);
     const isSilent = [...this.asked].every((peer) => {

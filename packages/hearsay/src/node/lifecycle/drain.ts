@@ -2,12 +2,15 @@
  * Draining: a node that will exit soon hands over its responsibilities in the cluster, while it
  * keeps serving its own program.
  *
- * - Immediately, its jobs stop and it announces that it is draining.
- * - After the announcement, its keys, leadership and votes move to members that stay, and it
- *   withdraws from discovery.
- * - It flushes writes and messages repeatedly, because the program keeps producing them.
+ * Invariant: the node gives up keys, votes and its entry in discovery only after it has announced
+ * the drain, and only if another member stays. Otherwise, `close` deals with them.
  *
- * If no other member stays, the node keeps its keys and votes, and `close` deals with them.
+ * - First, the node's jobs stop, and it announces that it is draining.
+ * - Then its keys, leadership and votes move, and it withdraws from discovery.
+ * - The program keeps producing writes and messages, so each review flushes them again.
+ *
+ * `unfinished` reflects only what this node knows. A node without live peers reports no messages
+ * and no keys, although it may only be partitioned.
  * @see docs/internals/lifecycle.md
  * @module
  */

@@ -1,7 +1,11 @@
 /**
- * Keeps the backlog of a reader within its limit, however many publishers have messages in flight.
- * While a reader is full, the subscriber declines the batches that their publishers hold, and
- * fetches them later like any other gap.
+ * Limits the backlog of a full reader. The subscriber declines batches, and fetches them later like
+ * any other gap.
+ *
+ * Invariant: a stream is paused only for a batch that a live publisher still holds (`isHeld`), so
+ * that the batch can be fetched later. The stream stays in `queues` until it is resumed. All other
+ * batches are accepted even if a reader is full, because the readers that keep up would otherwise
+ * lose them too. A publisher that shuts down can therefore overflow a full reader.
  *
  *     received ── a reader is full ──▶ declined ── the reader has room ──▶ grafted
  *
@@ -45,10 +49,7 @@ export class DeclinedStreams {
     this.#directory = directory;
   }
 
-  /**
-   * Returns whether a new batch is declined. A batch that no publisher holds is never declined,
-   * because the readers that keep up would lose it too.
-   */
+  /** Whether a new batch is declined. The batches of a paused stream wait for it to resume. */
   declines(stream: TopicStream, { isHeld, position }: BatchMessage): boolean {
     if (this.full.size === 0 && this.queues.size === 0) return false;
     const { id, topic } = stream.name;
@@ -66,7 +67,7 @@ export class DeclinedStreams {
     this.#grafts.pause(stream, context);
   }
 
-  /** Fetches the streams for which the readers have room, and those whose publishers are gone. */
+  /** Resumes as many streams as the readers have room for, and those without a live publisher. */
   onReaders(topic: string, behind: ReadersBehind, isFull: boolean, now: Instant): void {
     if (isFull) this.full.add(topic);
     else this.full.delete(topic);
@@ -78,7 +79,7 @@ export class DeclinedStreams {
     }
   }
 
-  /** Fetches the stream of a publisher that is shutting down, and therefore cannot hold it. */
+  /** Resumes the stream of a publisher that shuts down, because it will hold no batch. */
   onMulticast({ stream: { id }, head, isFinal }: StreamMulticastMessage, now: Instant): void {
     const stream = isFinal === true ? this.#streams.get(id) : undefined;
     if (stream === undefined) return;

@@ -2,6 +2,11 @@
  * Tracks whether a node has found its cluster. Rings, maps, channels and presence all wait until it
  * has.
  *
+ * Invariant: a node becomes ready at most once, and `"joined"` and `"first"` are final. After it
+ * has received a member list, a node can only become `"joined"`, because the listed members may
+ * hold leases. Readiness does not prove that the node knows every member: each wait for a seed is
+ * limited.
+ *
  *     start ──▶ waiting
  *                 ├── another member sends its state ────────▶ ready by "joined"
  *                 ├── there is no seed other than this node ─▶ ready by "first"
@@ -122,7 +127,10 @@ export class Readiness implements Subsystem {
     return this.#dependencies.hasDiscovery ? Infinity : SEEDS_WAIT_MS;
   }
 
-  /** Whether seeds or listed instances may be running although they are not members. */
+  /**
+   * Whether the node is not ready, is alone, or has recently given up on listed instances. Silent
+   * seeds do not count once the node has joined another member.
+   */
   get hasUnreached(): boolean {
     return (
       (this.#by ?? "alone") === "alone" || this.#dependencies.clock.now() < this.#unreachedUntil
@@ -245,8 +253,7 @@ export class Readiness implements Subsystem {
    */
   become(by: ReadyBy): void {
     if (this.#isClosed) return;
-    // A received member list counts as a join: its members may have left since, but can still hold
-    // leases.
+    // A list that may be incomplete still counts as a join, even if its members have left since.
     if (by !== "joined" && this.#uncertain !== undefined) return this.become("joined");
     this.#uncertain?.cancel();
     this.#uncertain = undefined;

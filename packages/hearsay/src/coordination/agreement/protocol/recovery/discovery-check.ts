@@ -1,10 +1,14 @@
 /**
- * The rule for bootstrapping a ring, and for recovering a ring without its dead voters: every
- * instance that discovery lists must have answered or be certainly gone.
+ * Invariant: a candidate bootstraps a ring, or recovers it without a quorum, only if every address
+ * in discovery's list is accounted for (`unansweredInstances`).
  *
- * Evidence that the voters have exited is not enough. The dead voters may have committed a view
- * with new members that this node never saw, and those members may still act. But discovery lists
- * those members, so they must answer, and their later state then wins the election.
+ * Evidence that the known voters have exited is not enough, because they may have admitted members
+ * that this node never saw. Discovery lists those members, so they must answer, and their later
+ * state then wins the election.
+ *
+ * The check is only as complete as the list. `"listed-majority"` also assumes that an unlisted
+ * instance stops acting, which is false if the instance still has a quorum on its side of a
+ * partition.
  * @see docs/protocols/recovery.md
  * @module
  */
@@ -14,8 +18,8 @@ import type { ViewMember } from "../replicated-state.ts";
 import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
 
 /**
- * With the policy `"listed-majority"`, a voter counts as gone when discovery has not listed it for
- * this long. A partitioned voter that has lost its quorum stops acting much earlier.
+ * Under `"listed-majority"`, a voter counts as gone when discovery has not listed it for this long.
+ * A voter that has lost its quorum stops acting much earlier.
  */
 export const UNLISTED_MS: number = 20 * SECOND_MS;
 
@@ -31,8 +35,8 @@ export function bootstrapObstacle(
   const { isExpected, latest, since } = cluster.instances;
   if (!isExpected) return undefined;
   if (latest === undefined) return { type: "noList" };
-  // A list without this node is out of date, but is usable unless it is empty, because its entries
-  // still connect all nodes that read it.
+  // A list without this node is out of date, but all nodes that read it wait for the same entries,
+  // and so find each other. An empty list connects no nodes.
   const isEmpty = !latest.hasSelf && latest.addresses.length === 0;
   if (isEmpty && !(ring.dropsUnlisted && now >= later(since, UNLISTED_MS)))
     return { type: "staleList" };
@@ -40,7 +44,8 @@ export function bootstrapObstacle(
 }
 
 /**
- * Returns the reason why the discovery check forbids a recovery, if there is one.
+ * Returns the reason why the discovery check forbids a recovery, if there is one. The list must be
+ * newer than `since`, so that it includes every admitted member.
  * @param since the last time when the lost voters could have admitted a member
  */
 export function recoveryObstacle(
@@ -66,7 +71,9 @@ export function exitOf({ cluster }: CandidateFacts, member: ViewMember): Instant
 }
 
 /**
- * Whether the ring's policy treats a missing member as gone, because discovery no longer lists it.
+ * Whether a member counts as gone under `"listed-majority"`. The list must include this node, and
+ * must be requested after the member has been unlisted for `UNLISTED_MS` and after its leases
+ * ended.
  */
 export function isUnlisted(step: CandidateFacts, election: Election, name: string): boolean {
   const { ring, cluster, timing } = step;
@@ -82,9 +89,9 @@ export function isUnlisted(step: CandidateFacts, election: Election, name: strin
 }
 
 /**
- * Whether a member that has not answered is unable to bootstrap the ring elsewhere, although this
- * node has no evidence of its exit. That is the case if an exact list has dropped the member: even
- * if the member were running, it would read the same list, and wait for this node.
+ * Whether a member has not answered, and an exact list has dropped it or another member has its
+ * address. Such a member cannot bootstrap the ring elsewhere: if it is running, it reads the same
+ * list, and waits for this node.
  */
 export function isExemptFromCheck(step: CandidateFacts, election: Election, name: string): boolean {
   const { cluster, now } = step;
@@ -93,16 +100,13 @@ export function isExemptFromCheck(step: CandidateFacts, election: Election, name
   return cluster.isLostFromList(name, now) || isReplaced(step, election, name);
 }
 
-/**
- * Whether the next list may end the ring's wait for members that could be on the other side of a
- * partition.
- */
+/** Whether a bootstrap waits for members that the next exact list could drop. */
 export function awaitsDrop({ ring, cluster }: CandidateFacts): boolean {
   const isWaiting = ring.replicated === undefined && ring.awaited !== undefined;
   return isWaiting && cluster.instances.latest?.isExact === true;
 }
 
-/** Whether another member has answered from the address of a missing member. */
+/** Whether the election has an answer from this member's address. */
 function isReplaced({ cluster }: CandidateFacts, { answers }: Election, name: string): boolean {
   const address = cluster.addressOf(name);
   return [...answers.keys()].some((other) => cluster.addressOf(other) === address);
@@ -117,18 +121,15 @@ function unansweredInstances(
   const waiting = new Set(ring.dropsUnlisted ? addresses : [...addresses, ...overdue]);
   for (const address of cluster.bystanders) waiting.delete(address);
   for (const name of answers.keys()) waiting.delete(cluster.addressOf(name) as Address);
-  // A refused connection is no evidence of an exit. It only shows that no new process has replaced
-  // a process that is known to have left or exited.
+  // A refused connection is no evidence of an exit. It accounts for an address only under
+  // `"listed-majority"`, or if the last process at that address is known to have left or exited.
   const vacated = cluster.vacatedAddresses;
   for (const address of refusing)
     if (ring.dropsUnlisted || vacated.has(address)) waiting.delete(address);
   return waiting.size > 0 ? { type: "unanswered", addresses: [...waiting] } : undefined;
 }
 
-/**
- * Whether a leader under `"listed-majority"` treats a silent voter as gone, because discovery no
- * longer lists it.
- */
+/** Like `isUnlisted`, but for a leader, which has no election and tracks the leases itself. */
 export function isLongUnlisted({ ring, cluster }: CandidateFacts, name: string): boolean {
   const { latest } = cluster.instances;
   const address = cluster.addressOf(name);
