@@ -1,7 +1,7 @@
 /**
- * Tells a member that works through a backlog from a silent member. With thousands of stores, a
- * request waits for seconds behind the requests for other stores. Repeating the request, or sending
- * it to further members, would only lengthen the queues, until no request is answered in time.
+ * Distinguishes a member that is working through a backlog of requests from a silent member. With
+ * thousands of stores, a request waits for seconds behind the requests for other stores. Repeating
+ * the request, or sending it to further members, would only lengthen the queues.
  * @module
  */
 import { LazyMap, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -18,7 +18,7 @@ export class Backlog {
   private latestAt = -Infinity;
   private startedAt = -Infinity;
 
-  /** Called with the first store in flight. No member can have answered yet. */
+  /** Called when the first store is in flight, to start measuring the silence. */
   start(now: Instant): void {
     this.startedAt = this.latestAt = now;
   }

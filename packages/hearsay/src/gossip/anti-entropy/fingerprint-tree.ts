@@ -274,7 +274,6 @@ export class FingerprintTree {
     return this.sum(0, position).count;
   }
 
-  /** Returns the leaf that contains a position. */
   #leafOf(position: number): number {
     return (1 << this.levels) + (position >>> (32 - this.levels));
   }

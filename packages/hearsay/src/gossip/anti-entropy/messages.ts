@@ -136,9 +136,9 @@ export interface SyncResponse extends Message {
    */
   readonly rows: number;
   /**
-   * A `IncompleteReason`, or an empty string. In the state `complete`, it says why the sender's contents
-   * may be incomplete. In other states, it reports what the sender has observed so far, such as a
-   * lost replica.
+   * An `IncompleteReason`, or an empty string. In the state `complete`, it says why the sender's
+   * contents may be incomplete. In other states, it reports what the sender has observed so far,
+   * such as a lost replica.
    */
   readonly gap: string;
 }

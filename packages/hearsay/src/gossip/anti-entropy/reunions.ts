@@ -31,7 +31,7 @@ export class Reunions {
     this.#isBusy = isBusy;
   }
 
-  /** Called with the stores of a returned member. One round covers a few stores by itself. */
+  /** Queues the stores of a returned member, unless a single round would compare them all. */
   onReturned(peer: PeerId, stores: readonly string[], now: Instant): void {
     if (stores.length <= this.#parts.config.storesPerRound) return;
     for (const store of stores) if (this.#mayCompare(store)) this.waiting.set(store, peer);

@@ -3,6 +3,11 @@
  * runs a comparison with that replica. The replicas form a tree, and each replica sends its
  * `syncRequest` to its parent first.
  *
+ * Invariant: with a directory, a search ends as complete only after it has copied a replica that
+ * calls itself complete, or after every known member has responded. Otherwise it ends with an
+ * `IncompleteReason`. The search cannot detect that its source is a stale spare whose writers are
+ * unreachable.
+ *
  *      ask ──▶ the parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answer the children
  *                          ├─ searching ─▶ wait for a new response
  *                          └─ silent ────▶ ask the next ancestor
@@ -15,10 +20,10 @@
  * multicasts pass through relays that do not know all members yet. Only a response from every
  * member proves that no member has the contents, so the root waits until a silent member responds
  * or is declared dead. A member that has a snapshot of the store opens the store before it
- * responds. An unreadable snapshot is reported to every searching node as a `IncompleteReason`. A new
- * member does not learn about suspected members, so a member that suspects a replica gives no final
- * response until the suspicion ends. An overloaded node may declare a live member dead, so it does
- * not end its search until it has recovered.
+ * responds. An unreadable snapshot is reported to every searching node as an `IncompleteReason`. A
+ * new member does not learn about suspected members, so a member that suspects a replica gives no
+ * final response until the suspicion ends. An overloaded node may declare a live member dead, so it
+ * does not end its search until it has recovered.
  * @see docs/protocols/anti-entropy.md#searches
  * @module
  */
@@ -221,7 +226,10 @@ export class Searches {
     return state.comparison !== "none" || state.tries <= THOROUGH_EVERY;
   }
 
-  /** Whether a comparison with this peer would end the search with the copy of a spare. */
+  /**
+   * Whether this peer is a spare that must not be the source, because a replica in use may have the
+   * contents.
+   */
   avoids(store: string, peer: PeerId): boolean {
     const state = this.states.get(store);
     if (state === undefined || !this.#parts.replicas.of(store).includes(peer)) return false;
@@ -390,7 +398,7 @@ export class Searches {
       state.queue = [];
       state.awaited?.add(peer);
       if (!mayCompare(state, isPosted)) return;
-      // A full line drops datagrams.
+      // Use the session on a saturated link, which drops datagrams.
       const usesSession = isPosted || this.#parts.inflow.isQueueing(context);
       state.comparison = usesSession ? "session" : "datagram";
       state.comparisons++;
@@ -622,8 +630,8 @@ export class Searches {
     const { length } = unlisted.sample(unlisted.size, NO_PEER, context.rng);
     const hasAskedAll = state.tries > UNLISTED.tries && state.passes > 0;
     if (search.others() < length && !hasAskedAll) return;
-    // A running member closes a store without a hand-over only if the store has nothing but
-    // tombstones. A spare that has received none of them has lost nothing.
+    // An empty spare without evidence of a loss is complete: the missing rows were tombstones,
+    // because a running member closes any other store with a hand-over.
     const isSpare = this.#parts.stores.find(store).store.isSpare === true;
     if (isSpare && search.rows() === 0 && state.evidence.size === 0) state.mostRows = 0;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
@@ -738,15 +746,16 @@ export class Searches {
 const CLOSED = { type: "syncResponse", state: "closed", rows: 0, gap: "" } as const;
 
 /**
- * An attempt begins one comparison. A response in a session begins a second one, because only a
- * session can route around a broken link. On a slow path, the first comparison must fail before.
+ * Whether this attempt may begin a comparison. It begins at most one by datagram and one in the
+ * session, which can route around a broken link. On a slow path, the search's first comparison must
+ * fail before a second comparison begins.
  */
 function mayCompare({ comparison, comparisons, silence }: SearchState, isPosted: boolean): boolean {
   if (comparison !== "datagram") return comparison === "none";
   return isPosted && (comparisons > 1 || silence.limitMs(0) < TRY_MS.first);
 }
 
-/** A pause of more than `RESPONSE_MS` is no round trip, but includes a loss or a partition. */
+/** The pause is capped, because a pause above `RESPONSE_MS` measures a loss, not the path. */
 function noteProgress(state: SearchState, since: Instant, now: Instant): void {
   state.silence.onProgress(Math.min(now - since, RESPONSE_MS));
   state.progressAt = now;

@@ -28,9 +28,9 @@ const MAX_UNWRITTEN_BYTES = 64 << 10;
 const MAX_NEIGHBOUR_QUEUE_BYTES = 4 << 20;
 /** A link stays slow for this long and a round trip, which covers the gaps in a comparison. */
 const SLOW_MS = 1.5 * RESPONSE_MS;
-/** A transfer on a full line stalls for up to this long, while TCP repeats a lost packet. */
+/** The longest stall of a transfer on a saturated link, while TCP retransmits a lost packet. */
 const STALL_MS = 4 * RESPONSE_MS;
-/** A line that has been full is taken for slow for this long. */
+/** How long `hasBeenSlow` remembers a saturated link. */
 const REMEMBERED_MS = 30 * RESPONSE_MS;
 
 export class PacedLink {
@@ -128,7 +128,7 @@ export class PacedLink {
     );
   }
 
-  /** Whether a write that the neighbour also gets on another path would delay nothing. */
+  /** Whether the link is idle and fast enough for a redundant copy of a write. */
   hasRoomFor(bytes: number): boolean {
     if (this.theirs === undefined) return true;
     const { isAwaiting, slowBytesPerMs, window } = this.meter;
@@ -200,7 +200,7 @@ export class PacedLink {
     return this.theirs !== undefined && now < this.expectsRowsUntil;
   }
 
-  /** Updates `isSilent`, and notices a part that arrives slowly before its sender can know. */
+  /** Updates `isSilent`, and detects a slowly arriving message before its sender can report it. */
   review(receivedAt: number, context: RelayContext): void {
     const { now, effects } = context;
     if (this.hasReportedSlow && !this.#sendsSlowly(now)) this.#sendReport(context);
@@ -222,12 +222,13 @@ export class PacedLink {
       const next = this.queue.first;
       if (next === undefined) return;
       const [message, bytes] = next;
-      // The comparison of a single map has its own window, and a second would cost a round trip.
-      // On a slow line, its first flight must wait here, where a pause can still drop it.
+      // The comparison of a single map has its own window, and waiting for this window too would
+      // cost a round trip. On a slow link it does wait here, so that a pause can still drop it.
       const isPaced =
         message.type === "comparison" && this.ends.size <= 1 && !this.hasBeenSlow(now);
       if (isMetered && meter.isFull && !isPaced) return;
-      // Announce a long message, because no mark can report on the link while it is in flight.
+      // Send a mark before a long message, because the next mark will be delayed behind that
+      // message.
       if (isMetered && !meter.isAwaiting && bytes > 2 * meter.window.partBytes) this.#mark(context);
       this.queue.shift();
       this.queuedBytes -= bytes;
@@ -254,7 +255,10 @@ export class PacedLink {
     return later(from as Instant, SLOW_MS + (this.roundTripMs ?? 0));
   }
 
-  /** A difference is certain after the first step, and probable on a new or recently slow link. */
+  /**
+   * Expects rows if the replicas certainly differ (after the first step), or probably differ (on a
+   * new or recently slow link).
+   */
   #noteComparison({ parts }: ComparisonMessage, now: Instant): void {
     if (this.isNew(now) || this.hasBeenSlow(now) || parts.some(({ step }) => step > 0))
       this.expectsRowsUntil = this.#slowUntil(now);

@@ -1,11 +1,11 @@
 /**
  * Lets only one slow link of a node carry maps at a time. Several slow links usually share the
- * node's own line, and would all carry the same rows, because every neighbour has every map. The
- * node pauses the other slow links, whose neighbours exchange the rows among themselves. A link
- * that keeps up is never paused.
+ * node's own uplink, and would all carry the same rows, because every neighbour has every map. The
+ * node pauses the other slow links, whose neighbours exchange the rows among themselves. It never
+ * pauses a link that keeps up, or the link of a neighbour that is closing or fetching a first copy.
  *
- * A link shows that it is slow only after it has wasted a window. While one link is loaded, the node
- * therefore probes the other links, and begins no comparison on those that are delayed too.
+ * A link is known to be slow only after a whole window is in flight. While one link is loaded, the
+ * node therefore probes the other links, and begins no comparison on those that are delayed too.
  * @see docs/protocols/map-relay.md#slow-lines
  * @module
  */
@@ -19,9 +19,9 @@ import type { PacedLink } from "./paced-link.ts";
  * of nodes. Each turn costs about one window on every link.
  */
 const TURN_MS = 30 * SECOND_MS;
-/** A link that is this many times faster than the chosen link cannot be limited by the same line. */
+/** A link that is this many times faster than the chosen link cannot share its bottleneck. */
 const FASTER = 4;
-/** A link with a shorter round trip does not cross a loaded slow line. */
+/** A link with a shorter round trip does not cross a saturated bottleneck. */
 const NEAR_MS = 50;
 /** TCP's slow start needs a few round trips to fill a line, and until then no probe is delayed. */
 const FILLING_ROUND_TRIPS = 4;
@@ -45,8 +45,8 @@ export class SharedLine {
     if (peer === this.chosen || !link.isMetered) return false;
     const { roundTripMs } = link;
     const isFar = (roundTripMs ?? Infinity) > NEAR_MS;
-    // After a partition, several new neighbours have the same rows, and no link is measured yet.
-    // So have the neighbours whose links resume after a pause.
+    // A link that is unmeasured or was recently slow waits while rows are expected on another link,
+    // because its neighbour probably has the same rows.
     if (((isFar && link.isNew(now)) || link.hasBeenSlow(now)) && !link.expectsRows(now)) {
       if ([...links.values()].some((other) => !other.isSilent && other.expectsRows(now)))
         return true;
@@ -76,7 +76,7 @@ export class SharedLine {
     }
     for (const [peer, link] of links) {
       if (link === chosen || !(link.isPausedHere || isCarrying(link))) continue;
-      // These neighbours choose one partner themselves, and may have no other.
+      // A neighbour that is closing or fetching a first copy may have no other partner.
       link.setPaused(!link.isHandingOver && !awaitsCopy(peer), context);
     }
     if (!this.isLoaded) this.loadedAt = now;

@@ -90,7 +90,7 @@ export class HeldMaps {
     const { host, hosted, options, isFull } = this.#dependencies;
     if (!options.holdAll) return;
     const isIdle = host.otherReplicas(store) === "idle";
-    // A map that no program uses evicts no other map, because the two would take turns forever.
+    // An idle map evicts no other map, because the two maps would keep evicting each other.
     if (isIdle && (this.#removed.has(store) || isFull())) return this.#retrySoon();
     if (!this.freeCapacity("unused")) return this.#retrySoon();
     // Declare the replica idle from the start, so that a new member does not restart the idle
@@ -122,8 +122,8 @@ export class HeldMaps {
   /**
    * If the node is full, evicts a map that has only tombstones, or else the held map whose other
    * replicas have been silent the longest. Returns whether one more map can be opened.
-   * @param spent which maps of tombstones give way. For another member's map, only those that no
-   *   member uses do, because this node would immediately open the others again.
+   * @param spent which maps of tombstones may be evicted. Pass `unused` to make room for another
+   *   member's map, because this node would immediately reopen a map that a member uses.
    */
   freeCapacity(spent: "all" | "unused" = "all"): boolean {
     const { host, hosted, isFull, drop } = this.#dependencies;

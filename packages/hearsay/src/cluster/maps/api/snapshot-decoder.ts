@@ -44,8 +44,8 @@ export class SnapshotDecoder {
   }
 
   /**
-   * @throws NoRoomError if the rows do not fit, or DecodeError if the format is newer than this
-   * version supports
+   * @throws NoCapacityError if the rows do not fit, or DecodeError if the format is newer than this
+   *   version supports
    */
   async decode(store: MapStore, bytes: Uint8Array): Promise<DecodedSnapshot> {
     const refused = this.#refused.get(store);
@@ -72,7 +72,7 @@ export class SnapshotDecoder {
     return new Promise((resolve) => this.#slices.add(1, resolve));
   }
 
-  /** @throws NoRoomError */
+  /** @throws NoCapacityError */
   #checkCapacity(store: MapStore, { length }: Uint8Array, weight: number): void {
     const own = this.#decoded.get(store) ?? 0;
     let others = -own;

@@ -186,7 +186,7 @@ export class Snapshots implements MapSnapshots {
     }
   }
 
-  /** @throws NoRoomError */
+  /** @throws NoCapacityError */
   async #read(store: MapStore): Promise<SnapshotRead> {
     const map = store.name;
     let bytes: Uint8Array | undefined;
@@ -220,7 +220,7 @@ export class Snapshots implements MapSnapshots {
   /**
    * Reads the intact part of the previous snapshot. This step is optional, so other errors are
    * ignored.
-   * @throws NoRoomError
+   * @throws NoCapacityError
    */
   async #previous(store: MapStore): Promise<DecodedSnapshot | undefined> {
     try {

@@ -51,7 +51,6 @@ export class ArbiterClient {
   #isTroubled = false;
   /** The arbiter whose latest answer contained the ring's record. */
   #recordKeeper: Arbiter | undefined;
-  /** Aborts the call that is in flight. */
   #controller: AbortController | undefined;
 
   constructor(

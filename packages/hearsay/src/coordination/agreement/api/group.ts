@@ -214,8 +214,9 @@ export class Group {
     if (this.isClosed || this.isDormant) return false;
     const { isStrict, rule } = this.options;
     if (isStrict) return !this.mayAct;
-    // Keys need no agreement here, so a node without the ring's tags waits for nothing. But if it
-    // cannot leave the voters, it may be the only member that knows which of them are missing.
+    // Keys need no agreement here, so a node without the ring's tags is not halted. It reports a
+    // halt only as a voter without a leader, because no other member may know which voters are
+    // missing.
     if (!this.isEligible) return rule !== "all" && this.#isLeaderlessVoter;
     return rule === "all" ? this.state?.role.leader === undefined : !this.mayAct;
   }
@@ -345,7 +346,6 @@ export class Group {
     return claim;
   }
 
-  /** Starts agreement, if the ring is dormant. */
   wake(): void {
     if (!this.#isDormant) return;
     this.#isDormant = false;
@@ -424,7 +424,7 @@ export class Group {
     const { state } = this;
     const cluster = this.#groups.host.running?.agreement.cluster;
     if (state === undefined || cluster === undefined) return false;
-    // Members that are missing may have crashed, and the others cannot grant a tick without them.
+    // A halted ring grants no tick, so its reachable members do not count.
     if (this.isHalted && this.halt.missing.length > 0) return false;
     const others = state.replicated?.members.filter(({ run }) => run !== state.run);
     const names = others?.map(({ name }) => name) ?? cluster.participants;
@@ -514,8 +514,7 @@ export class Group {
    */
   #grant(id: number, token: number): void {
     const claim = this.#claims.get(id);
-    // A listener of an earlier event may have closed the ring. Release the grant here, because
-    // nothing else would.
+    // Release a grant whose claim has already ended, because no other code would.
     if (claim === undefined) return this.#command({ type: "release", id });
     claim.phase = "granted";
     if (claim.options.ttlMs !== undefined) this.#claims.delete(id);

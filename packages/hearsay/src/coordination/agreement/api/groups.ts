@@ -161,7 +161,8 @@ export class Groups implements Subsystem {
     this.#forgetIfLeft(name);
     const before = this.#entries.get(name);
     const trouble: ReportTrouble = (error, lasting) => host.trouble(error, lasting);
-    // A ring waits for a voter with a disk even after its exit, so the program must ask for that.
+    // Only a strict ring stores votes, because a ring waits for a voter with a disk even after its
+    // exit.
     const hasVotes = isStrict && rule !== "arbiter" && options.locks !== "standby";
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
     const choice = this.#arbiterChoice(options);

@@ -34,7 +34,6 @@ const MAX_PAUSE_MS = 2 * RESPONSE_MS;
 
 const TWO_32 = 0x1_0000_0000;
 
-/** One call of `ring.once`. */
 interface Call extends Tick {
   readonly group: Group;
   readonly controller: AbortController;
@@ -170,8 +169,8 @@ export class RowTicks {
       const { cluster } = host.need().agreement;
       const route = state && tickRouteOf(state, cluster, record?.value, call);
       if (route === "row" || route === "ringThenRow") return route;
-      // Try to do without the ring. It opens only when the node is ready, and readiness waits for
-      // the registrations of killed instances to expire.
+      // Use the record if it is enough, because the ring opens only when the node is ready, and
+      // readiness waits for the registrations of killed instances to expire.
       if (state === undefined && group.isEligible) {
         const wallMs =
           (clock.wallMs?.() ?? 1000 * clock.epochSeconds()) - (clock.now() - call.askedAt);

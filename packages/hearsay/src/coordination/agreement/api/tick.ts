@@ -5,7 +5,6 @@
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { Group } from "./group.ts";
 
-/** A call of `ring.once`. */
 export interface Tick {
   readonly name: string;
   readonly ttlMs: number;

@@ -2,10 +2,10 @@
  * The file in which a voter keeps its votes and its replicated state. It is stored with the
  * snapshots of maps, and contains `state` followed by its CRC-32.
  *
- * A failed write is retried, and the node does not vote until the write succeeds. The file
- * therefore always contains everything that the node has promised. A write never replaces a state
- * that this process has not read, because such a state belongs to an earlier process or to another
- * process that shares the store.
+ * Invariant: the file contains everything that the node has promised. A failed write is retried,
+ * and the node does not vote until the write succeeds. A write never replaces a state that this
+ * process has not read, because such a state belongs to an earlier process or to another process
+ * that shares the store.
  * @see docs/protocols/agreement.md#vote-files
  * @module
  */

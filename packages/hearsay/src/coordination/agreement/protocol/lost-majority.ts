@@ -1,7 +1,7 @@
 /**
- * The members that failed together although they were the majority of the cluster. A side of a
- * partition that has all running seeds loses no seed, so only this record shows it that the other
- * side may bootstrap a ring.
+ * The members that failed together although they were the majority of the cluster. While they are
+ * silent, they may be on the other side of a partition, and may bootstrap a ring. `lost-seeds.ts`
+ * does not cover this case if all running seeds are on this side.
  * @see docs/protocols/recovery.md#a-lost-majority
  * @module
  */
@@ -38,7 +38,7 @@ export class LostMajority {
     this.failed.clear();
   }
 
-  /** Adds a member whose verdict has come after the majority's. */
+  /** Adds a member that was declared dead after the rest of the majority. */
   onLoss(name: string): void {
     if (this.electorate.includes(name)) this.failed.add(name);
   }

@@ -15,7 +15,7 @@ interface Mention {
   readonly process: string;
   readonly announcedIn: RingStatus["announcedIn"];
   readonly firstAt: Instant;
-  /** A witness that has just left is named only until the news of its leave has spread. */
+  /** A witness that has just left is named only until the gossip about its leave has spread. */
   readonly isConfirmed: boolean;
   /** Whether an answer has reported the witness as a lost seed, or among a lost majority. */
   readonly isOfMajority: boolean;
@@ -43,7 +43,10 @@ export class RelayedWitnesses {
     }
   }
 
-  /** The witnesses on a side that may also bootstrap other rings. */
+  /**
+   * The witnesses whose side of a partition may be the majority, and so may bootstrap other rings
+   * too.
+   */
   get ofMajority(): string[] {
     return [...this.mentions].filter(([, one]) => one.isOfMajority).map(([name]) => name);
   }

@@ -76,14 +76,13 @@ export class SeedList {
     return this.calling.size === 0 ? NEVER : later(this.calledAt, CALL_MS);
   }
 
-  /** Whether this node knows the address of a seed. */
   get hasAddresses(): boolean {
     return this.addresses.size > 0;
   }
 
   /**
-   * Whether the maps of a seed must still wait for calls. A seed that has joined an older member
-   * has the member list of a running cluster. A seed that is only called may know just the caller.
+   * Whether the maps of a seed must still wait for calls. Joining an older member ends the wait,
+   * because that provides the member list of a running cluster. A call reveals only the caller.
    */
   mapsAwaitCall(hasJoined: boolean, now: Instant): boolean {
     if (hasJoined && this.olderMembers.size > 0) return false;

@@ -318,10 +318,11 @@ export abstract class SharedValue<C extends { readonly type: string }> {
           this.write({ type: "delete", key }, everywhere),
         );
       }
-      // A counter's marker covers the current second, in which a new replica must not begin a sum.
+      // Wait for the next second, because a counter's marker destroys all sums that begin in this
+      // second.
       if (this.ports.kind === "counter")
         await new Promise<void>((resolve) => this.ports.after(SECOND_MS, resolve));
-      // The snapshot has the marker, which other replicas save only after their interval.
+      // Keep the snapshot, because no other replica may have saved the marker yet.
       await this.closeNow(this.#table === undefined ? { keepSnapshot: true } : {});
     });
   }

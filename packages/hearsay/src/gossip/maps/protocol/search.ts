@@ -64,13 +64,13 @@ export class Search {
 
   setGap(gap: IncompleteReason | undefined, members: readonly string[] | undefined): void {
     this.gap = gap;
-    // A full store has its gap until it has room, whichever replica it meets.
+    // Only free capacity ends the reason `full`, so no replica can clear it.
     this.lacking = gap === "full" ? undefined : members;
   }
 
   /**
-   * Called when this node has all rows of a ready replica. A replica that was out of reach closes
-   * the gap, as it would end the search of a node that opens the map now.
+   * Called when this node has all rows of a ready replica. The copy becomes complete if that
+   * replica was not among the members that the search could reach.
    */
   caughtUpWith(replica: string): void {
     if (this.lacking?.includes(replica) === false) this.setGap(undefined, undefined);

@@ -1,9 +1,10 @@
 /**
- * Tracks whether this node may have unreplicated writes in a map. This decides when a hand-over
- * must be repeated, and what it reports.
+ * Tracks whether this node may have the only copy of some rows of a map.
  *
- * A node becomes responsible for rows when it writes them, confirms a copy, loads a snapshot, or
- * takes over from a closing replica.
+ * Invariant: `successor` and `isShared` refer to the current `version`. The version rises, and
+ * clears both, whenever the node becomes responsible for rows: when it writes them, confirms a
+ * copy, loads a snapshot, or takes over from a closing replica. The hand-over must then be
+ * repeated.
  * @see gossip/anti-entropy/hand-overs.ts
  * @module
  */
@@ -13,7 +14,6 @@ import type { Instant } from "../../../core/kernel/index.ts";
 const SPREAD_MS = 3000;
 
 export class UnreplicatedWrites {
-  /** The number of times that this node has become responsible for rows. */
   version = 0;
   /** The time at which this node last wrote a key or applied a committed update. */
   wroteAt: number = -Infinity;

@@ -105,8 +105,8 @@ function placeholderOf({ ring }: RingStep): string | undefined {
     ceiling: Math.max(leader?.ceiling ?? 0, ring.replicated?.lastToken ?? 0),
     // Clear `memoryMs`, because later ticks may have been lost with the record.
     memory: { ...leader?.memory, memoryMs: undefined },
-    // This node has only had failed reads, so there is no evidence that a node without the database
-    // has used the ring.
+    // If this node has never read a record, nothing suggests that a node without the database has
+    // used the ring.
     ...(ring.claimsRows && leader === undefined && { sharedAt: 0 }),
   });
 }

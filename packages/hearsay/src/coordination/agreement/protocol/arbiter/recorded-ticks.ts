@@ -63,9 +63,9 @@ export function inheritRecord(
       oldestFirst.map((name) => takenTick(PREFIX + name, ttlMs)),
     );
   }
-  // If the first read found no record, or the record of an ended ring, no call has waited for
-  // another ring, and the tick memory needs no limit. The exception is the migration to a database,
-  // when calls also depend on the time before they began.
+  // The tick memory needs a limit only if another ring with this name may have run ticks
+  // (`heldUnder`), or during a migration to a database, when a call also depends on the time before
+  // it began.
   if (ring.memory.heldUnder === "" && !(ring.claimsRows && isDuration(memoryMs))) return;
   limitMemory(step, isDuration(memoryMs) ? later(seenAt, -memoryMs) : now);
 }

@@ -21,7 +21,6 @@ import { TICK_MEMORY_FACTOR } from "../grants/tick-memory.ts";
  */
 export type TickRoute = "row" | "ringThenRow" | "unknown";
 
-/** A call of `ring.once`. */
 export interface TickCall {
   readonly askedAt: Instant;
   readonly ttlMs: number;

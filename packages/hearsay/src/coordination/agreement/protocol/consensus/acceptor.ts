@@ -2,7 +2,9 @@
  * The state on which the safety of consensus depends: the voter's identity, its term and its
  * replicated state.
  *
- * Callers reject invalid messages first, so a failed assertion here is a bug in this node.
+ * Invariant: a voter's term never decreases, the voter votes at most once in a term, and it accepts
+ * only changes of its current term. Callers reject invalid messages first, so a failed assertion
+ * here is a bug in this node.
  * @module
  */
 import { invariant } from "../../../../core/kernel/index.ts";
@@ -36,8 +38,8 @@ export function storeChange(ring: RingState, change: ReplicatedChange): Replicat
   state.isCommitted = false;
   if (base === undefined) {
     markAllRecordsChanged(state);
-    // The node may have missed the commit that added a member which this replicated state removes
-    // again. That member's keys are not free yet.
+    // After a snapshot, the last committed view may be outdated, because the node may have missed
+    // commits. Use the prior view, whose members may still own their keys.
     state.committed &&= state.replicated.prior;
   }
   for (const { key } of change.records) state.changedRecords?.push(key);

@@ -7,7 +7,6 @@ import { earlier } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { LeaderSchedule, LeaderState, Owning } from "../leader-state.ts";
 
-/** Notes that the replicated state may need a change. */
 export function markDue(lead: LeaderState): void {
   (lead as Owning<LeaderSchedule>).isDue = true;
 }

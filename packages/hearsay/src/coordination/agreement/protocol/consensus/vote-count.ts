@@ -1,5 +1,9 @@
 /**
  * Counts the answers of an election. The pre-vote and the vote use the same rules.
+ *
+ * Invariant: a count succeeds only with the candidate's own vote, and with either a quorum of each
+ * view that may be in force, or all required answers without an objection. Quorums count voter ids,
+ * not names, so a voter that has lost its state does not count.
  * @module
  */
 import { statePositionOf } from "../ring-state.ts";
@@ -46,7 +50,6 @@ function hasAllAnswers(step: CandidateFacts, { pending }: Election): boolean {
   return true;
 }
 
-/** The members whose answers support the candidate. */
 export function supportersOf(step: CandidateFacts, election: Election): Map<string, RingStatus> {
   return new Map([...election.answers].filter(([, status]) => supports(step, election, status)));
 }

@@ -40,7 +40,7 @@ function mayDefer(
   key: string,
   id: number,
 ): boolean {
-  // If the leader exited after its own release, no other member would know of that release.
+  // The leader's own release is never deferred, because it would be lost if the leader exited.
   if (!isLock(key) || name === self || !ring.isCommitted) return false;
   const grant = ring.replicated?.grants.get(key);
   if (grant?.run !== run || grant.claim !== id) return false;

@@ -1,5 +1,7 @@
 /**
- * The grants that the leader proposes next.
+ * The grants that the leader proposes next. A key has at most one grant, and each new grant has a
+ * greater fencing token than all earlier grants of the replicated state. Keys are granted as
+ * follows:
  *
  *     job    goes to the first healthy claimant in the rendezvous order of the job's name, so that
  *            jobs spread over the members
@@ -250,8 +252,8 @@ function resolveConflicts(
   if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
     return grant;
   const { key, run } = grant;
-  // The queue lacks a holder that is briefly silent, or has not registered with a new leader yet. A
-  // recall would abort the job, which would then return to the same member.
+  // Do not recall the grant of a holder that is missing from the queue. It may be briefly silent,
+  // or may not have registered yet, and the job would be aborted only to return to the same member.
   if (!queue.some(({ follower }) => follower.run === run)) return grant;
   const { follower, claim } = firstInQueue(step, key, queue, run);
   return claim.rebalances && follower.run !== run ? { ...grant, isRecalled: true } : grant;

@@ -1,5 +1,7 @@
 /**
- * The jobs, locks and ticks that this node wants, and whether it wants to be a member.
+ * The jobs, locks and ticks that this node wants, and whether it wants to be a member. Work starts
+ * only with a committed grant. In a ring with leases, a job or a lock also needs a lease, and ends
+ * when the lease expires or the grant moves. The host then stops the work, and releases the claim.
  *
  *     waiting ── committed grant and lease ──▶ held ── lease expires or grant moves ──▶ ending
  *        └──────────────── release ─────────────┴─────────────────────────────────────────┘
@@ -63,7 +65,7 @@ export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedCla
 /** Reviews all claims. Call it when the lease or the wanted membership has changed. */
 export function reviewClaims(step: RingStep): void {
   const state: OwnRequests = step.ring;
-  // A grant that is usable from now on may not be committed yet.
+  // Review all locks after the next commit too, because a grant may not be committed yet.
   state.changedLocks = undefined;
   reviewAmong(step, undefined);
 }
@@ -181,7 +183,7 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const isMine = grant?.run === ring.run && grant.claim === claim.id;
   const hasLease = !isLeased(ring.rule) || ring.leaseUntil !== undefined;
   if (claim.phase === "waiting") {
-    // A leader removes a retired node without waiting for its lease, so the lease protects nothing.
+    // A retired node starts no work, because the leader removes it without waiting for its lease.
     if (!isMine || !hasLease || !ring.isCommitted || ring.isRetired) return undefined;
     take(step, claim, grant.token);
   }

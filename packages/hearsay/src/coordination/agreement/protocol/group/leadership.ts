@@ -142,7 +142,8 @@ export function winElection(step: RingStep, election: Election, result: Election
     forgetSighting(ring);
     limitMemory(step, now);
   } else if (otherPolicy !== undefined) {
-    // Only the last member of that ring could have passed its ticks on, and that member has crashed.
+    // The ticks of the ring with the other policy are lost, because its last member did not pass
+    // them on.
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [], otherPolicy });
   }
   // Voters that lost their state cannot report the leases that they helped to grant. All such

@@ -1,5 +1,6 @@
 /**
- * The view that the leader proposes next.
+ * The view that the leader proposes next. In a ring with leases, a key moves only after its
+ * previous owner has stopped acting on it.
  *
  * - A member that joins votes at once. It gets its keys when all members have accepted a view that
  *   includes it, because they have then given up those keys.
@@ -56,8 +57,8 @@ export function nextView(
   const settledVersion = Math.min(...accepted);
   const proposed = remaining.map((member) => {
     const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
-    // A new leader gives members time to register. That must not restore the vote of a partitioned
-    // member.
+    // A member that has lost its vote regains it only by registering. The time that a new leader
+    // allows for registration is not enough.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
     const next = withVote(reweigh(step, lead, replicated, member, settledVersion), isVoter);

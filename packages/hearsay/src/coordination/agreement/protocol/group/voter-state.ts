@@ -1,6 +1,7 @@
 /**
  * Decides when a voter writes its vote file, and restores the state of a restarted process from
- * that file.
+ * that file. At most one write is in flight. After a failed write, the voter discards its queued
+ * messages and abstains until a write succeeds.
  * @module
  */
 import { NEVER } from "../../../../core/kernel/index.ts";

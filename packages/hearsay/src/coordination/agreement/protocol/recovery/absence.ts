@@ -1,6 +1,9 @@
 /**
  * Determines what happened to the members that are missing from an election, and whether they may
  * still act. Nothing here changes state.
+ *
+ * Invariant: silence alone never permits a recovery. A missing quorum must be explained by exits,
+ * restarts, `forceLeave` or, under `"listed-majority"`, removals from discovery's list.
  * @see docs/protocols/recovery.md
  * @module
  */
@@ -178,8 +181,8 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
     .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
     .filter((name) => !isUnlisted(step, election, name));
   const unmet = cluster.instances.isExpected ? [] : cluster.unmetVoters(self);
-  // A session ends before its peer is declared dead, so being live is not enough. Only a member
-  // that does not take part in agreement counts as present without an answer.
+  // A live member that has not answered counts as missing, because it may be partitioned and not
+  // yet declared dead. The exception is a member that does not take part in agreement.
   const cannotAnswer = (name: string): boolean =>
     !cluster.isGone(name) && !cluster.participates(name) && !unmet.includes(name);
   const isPresent = (name: string): boolean =>
@@ -190,7 +193,7 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   );
   const all = [self, ...others];
   if (all.every(isPresent)) return [];
-  // A seed may have restarted among the missing members, which then count it for their side.
+  // Count former seeds for the other side, because they may have restarted there.
   const seeds = cluster.instances.isExpected ? [] : cluster.formerSeeds;
   const known = [...new Set([...all, ...seeds])].toSorted();
   const present = known.map((name) => all.includes(name) && isPresent(name));

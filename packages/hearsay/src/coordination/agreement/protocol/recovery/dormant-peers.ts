@@ -24,7 +24,7 @@ import type { DormantRing, RingStatus } from "../wire.ts";
 const KEEPERS = 5;
 /** In a large cluster, a node chooses the keepers once for all changes within this time. */
 const BATCH_MS = SECOND_MS;
-/** Stands for the version of a roster that a member has asked for. */
+/** The version that marks a roster that a member has asked for. */
 const ASKED = "";
 
 /** Sends this node's roster to each member that needs it, and does not have its current version. */
@@ -46,7 +46,7 @@ export function sendRoster(step: RingStep): void {
     received.delete(name);
     electorates.delete(name);
   }
-  // A large cluster does not update the rosters that its members sent while it was small.
+  // Empty the rosters from the time when the cluster was small, because they are no longer updated.
   if (cluster.isLarge)
     for (const name of received.keys()) if (cluster.live.has(name)) received.set(name, []);
   const others = cluster.participants.filter((name) => isListed(cluster, name));

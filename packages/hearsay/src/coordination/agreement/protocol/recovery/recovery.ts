@@ -152,7 +152,8 @@ function continuation(
     ({ run, settings: { process } }) =>
       runs.has(run) || (process !== undefined && evicted.has(process.id)),
   );
-  // Under a new name, this node may run on one of several copies of a disk, each with this quorum.
+  // A voter with a new name may run on one of several copies of a disk, each of which has this
+  // quorum. It therefore asks all members first.
   const { self, ring } = facts;
   const isRenamed = members.some(({ name, voterId }) => voterId === ring.voterId && name !== self);
   const hasAskedAll = election.isWide && election.pending.size === 0;

@@ -25,12 +25,13 @@ import type { RingStatus } from "../wire.ts";
 const CALLERS = 3;
 
 /**
- * Whether this node calls the seeds for a ring. The leader calls because it is known to be running,
- * and the oldest voters call because a ring can lack a leader. Voters that are seeds come last,
- * since they are the nodes that must be found. Without a leader, the other members fill in for
- * missing voters. A node whose bootstrap is blocked by silent seeds
- * or by another member's disk also calls, so that it notices when they return. So does a node that
- * has no ring yet and whose seeds have gone, because the voters of a running ring call only seeds.
+ * Whether this node calls the seeds for a ring, so that a restarted seed learns of the ring before
+ * it bootstraps another. These nodes call:
+ *
+ * - The leader, and `CALLERS` of the oldest voters, because a ring can lack a leader. Without a
+ *   leader, other members replace the missing voters. Seeds come last, since they must be found.
+ * - A node that waits for silent seeds or for another member's disk, to notice their return.
+ * - A node without a replicated state whose seeds are gone, because voters call only seeds.
  */
 export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   if (ring.hasLeft || !hasQuorums(ring.rule)) return false;
@@ -71,8 +72,8 @@ export function callsForLostMembers({ cluster, self }: NodeFacts): boolean {
 }
 
 /**
- * Whether this node must still wait for the voters of an existing ring to call it. A node that has
- * given up on its seeds would wait forever, which `"listed-majority"` does not.
+ * Whether this node must still wait for the voters of an existing ring to call it. Under
+ * `"listed-majority"`, a node that reaches no seed does not wait, because its wait would never end.
  */
 export function awaitsCall(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
@@ -149,8 +150,8 @@ export function lostSeedObstacle(
 }
 
 /**
- * Returns the members that are about to be lost, or have just returned, and that the election has
- * not asked. No record of a loss covers them, but they may run the ring.
+ * Returns the recently suspected members that the election has not asked. They are not recorded as
+ * lost, but may be running the ring.
  */
 function unaskedSuspects(facts: CandidateFacts, { answers, asked }: Election): string[] {
   const { cluster } = facts;

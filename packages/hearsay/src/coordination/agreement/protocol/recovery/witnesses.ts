@@ -76,8 +76,8 @@ export function witnessProcesses(
 }
 
 /**
- * Returns the witnesses with disks if all witnesses have left, although no end of the ring was
- * announced to this node. It has then missed that end, and the position of the last state.
+ * Returns the witnesses whose disks may have the ring's last state. This applies if all witnesses
+ * have left, but this node has received no announcement of the ring's end.
  */
 export function lastKeepers({ ring, cluster }: RingFacts): string[] {
   const hint = cluster.hintOf(ring.name);
