@@ -135,9 +135,8 @@ export class LinkWatchdog implements StreamOwner {
     this.#endTest(watch);
     this.watches.delete(peer);
     this.timers.delete(peer);
-    // If only the outgoing direction stalls, this node still receives messages, and only the peer's
-    // pings reveal the stall. But when a partition heals, old pings and the end of the link arrive
-    // together, and such pings are no evidence of a stall.
+    // A recent ping from the peer suggests that the outgoing direction has stalled. Pings that
+    // arrive just after a long silence do not count, because they were queued during a partition.
     const { now } = this.#call;
     const isBacklog = now - watch.resumedAt < RESPONSE_MS;
     if (now - watch.pingedAt < GIVEN_UP_MS && !isBacklog) this.suspectPath(peer);
@@ -273,7 +272,7 @@ export class LinkWatchdog implements StreamOwner {
   #giveUp(peer: PeerId): void {
     const { now } = this.#call;
     for (const [other, { until }] of this.backoffs) if (until <= now) this.backoffs.delete(other);
-    // The factor keeps a second replacement within 10 s.
+    // With this factor, a second silent link is still replaced within 10 s.
     const graceMs = Math.min(1.75 * this.#graceMs(peer), OUTAGE_MS);
     this.backoffs.set(peer, { graceMs, until: later(now, 4 * graceMs) });
     this.#links.replace(peer);

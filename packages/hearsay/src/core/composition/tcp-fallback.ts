@@ -148,8 +148,7 @@ export class TcpFallback {
     if (this.monitor === undefined || !this.#links.isUp(peer)) return;
     const link = this.used.get(peer);
     if (link !== undefined) {
-      // Release the link only after a quick reply. On a slow network, a join request would time out
-      // if it had to dial again.
+      // Keep the link after a slow reply, because a join would time out if it had to dial again.
       if (link.isForProbe && this.#call.now < later(link.usedAt, RESPONSE_MS)) this.#release(peer);
     } else if (!this.#links.isDialed(peer)) {
       this.#touch(peer, { usedAt: this.#call.now, isForProbe: false, waiting: [] });
@@ -188,7 +187,7 @@ export class TcpFallback {
   linkDown(peer: PeerId): void {
     const waiting = this.used.get(peer)?.waiting.splice(0) ?? [];
     for (const _ of waiting) this.#call.drop("noLink");
-    // Remove the entry, because the closed links of probes must not evict the open links of a seed.
+    // Remove the entry, so that closed links do not evict open links.
     if (this.monitor !== undefined && this.used.delete(peer)) this.#reschedule();
   }
 

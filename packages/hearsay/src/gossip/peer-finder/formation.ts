@@ -108,9 +108,9 @@ export class Formation {
       round.unresolved.length === 0 || (round.hasFailed && hasDiscovery && this.isReady);
     const after = (ms: number): Instant => later(startedAt, hasDiscovery && !this.isReady ? ms : 0);
     const isEmpty = isRead && hasOnly(round, "own");
-    // A provider also lists instances that have exited or not started, whereas a seed must answer.
-    // Only a node that is itself a seed may continue after the other seeds have closed, because
-    // their next processes will contact it.
+    // Refused connections count only with discovery, which also lists instances that are not
+    // running. With seeds, only a node that is itself a seed may continue after the other seeds
+    // have closed, because their next processes will contact it.
     const areGone = hasDiscovery
       ? hasOnly(round, "own", "closed", "refused")
       : this.isReady && outcomes.has("own") && hasOnly(round, "own", "closed");

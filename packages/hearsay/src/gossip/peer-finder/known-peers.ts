@@ -93,7 +93,7 @@ export class KnownPeers {
     const { findings, probedAt } = this.#options;
     const until = findings().awaitsCallUntil ?? -Infinity;
     if (now < until) return true;
-    // A probe is a call, but its sender needs several more round trips to join.
+    // After a probe from another node, allow the round trips that its sender needs to join.
     return now < Math.min(until, probedAt?.() ?? -Infinity) + CALLER_JOIN_MS && !this.hasPeer();
   }
 

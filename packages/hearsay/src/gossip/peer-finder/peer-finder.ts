@@ -112,8 +112,8 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       onAnswer: (...answer) => this.#onAnswer(...answer),
       onReplaced: (seed, wasSilent) => {
         this.#onReplaced((seed.reply ?? seed).address);
-        // Look up the list sooner, because a partition may have healed and this node can join the
-        // other side only after a lookup.
+        // A silent contact that answers again suggests a healed partition. Look up the list sooner,
+        // because joining the other side needs a lookup.
         if (wasSilent) this.#pause?.shorten("joined", MINUTE_MS);
       },
     });
@@ -222,7 +222,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     if (!this.isReady) {
       formation.isReady =
         (formation.isFirst && this.isFirst) || (hasPeer && formation.mayJoin(now));
-      // A seed that has met no ready node cannot tell its restart from the start of a new cluster.
+      // A seed that has met no ready node may have restarted, so its maps wait for a call.
       if (this.isReady && !formation.hasMetReady && this.#isSeed)
         this.awaitsCallUntil = formation.startedAt + MAP_WAIT_MS;
       if (this.isReady) notify(context, { type: "ready" });
@@ -289,8 +289,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
         ({ outcome, askedAt }) => outcome !== "own" && askedAt < round.startedAt,
       );
     if (formation.isListAbsent || hasSkipped || round.hasMetReady) this.#delayedReportAt = NEVER;
-    // A departure is no evidence that an address has failed. The next process may be starting, or
-    // its answer may be in flight, because a ready node does not wait for closed seeds.
+    // Delay the report for a closed seed, because its next process may be starting.
     else if (round.outcomes.has("closed"))
       this.#delayedReportAt = Math.min(this.#delayedReportAt, now + REPORT_MS);
     else this.#report(round, waitMs, context);

@@ -222,9 +222,9 @@ export class SeedSearch {
   }
 
   /**
-   * Whether the round waits for a seed's answer. The address of a closed seed is often silent, and
-   * must not delay `publish()`. However, a new process at that address may be the only peer, so a
-   * starting node always waits, and a node that may exit next waits once.
+   * Whether the round waits for a seed's answer. It skips a closed seed, whose address is often
+   * silent. But a new process there may be the only peer, so a starting node always waits, and
+   * other nodes wait once after each `recheck`.
    */
   #awaits(seed: Seed): boolean {
     const { table, known } = this.#options;
@@ -233,8 +233,8 @@ export class SeedSearch {
   }
 
   /**
-   * Records that a seed has not answered in time. The exit of a process closes its connections, so
-   * a connection that stays open belongs to a new process that is busy.
+   * Records that a seed has not answered in time. An open connection counts as a sign of life,
+   * because the exit of a process closes its connections.
    */
   #onSilence(seed: Seed, now: Instant): void {
     const { table, inquiries, known } = this.#options;

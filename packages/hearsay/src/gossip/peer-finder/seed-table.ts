@@ -149,8 +149,8 @@ export class SeedTable {
     const { known, source } = this.#options;
     const closedAt = known.departures.closedAt({ address });
     if (closedAt === undefined) return false;
-    // A departure applies to only one process. A later process at the address may be behind a
-    // partition, and needs the hand-overs.
+    // A closing node does not let an earlier departure explain a silent address, because a later
+    // process there may be partitioned.
     if (seed.outcome === "silent" && known.isClosing && closedAt < known.recheckedAt) return false;
     // If a provider adds the address this long after the departure, the address belongs to a new
     // instance.
@@ -168,8 +168,8 @@ export class SeedTable {
   ): result is InquiryReply {
     [seed.outcome, seed.reason] = this.#classify(result);
     if (seed.outcome === "silent") {
-      // A static seed can stay stale forever, whereas a provider that lists all instances removes
-      // former instances.
+      // Track the silence of a seed that is no contact only if the provider lists all instances. A
+      // static list can name a former instance forever.
       const isContact = seed.reply !== undefined && this.#contacts.has(seed);
       if (isContact || this.#options.listsAll) seed.silentSince ??= now;
       return false;
@@ -227,7 +227,7 @@ export class SeedTable {
       ];
     }
     if (result.name === self.name) return ["foreign", "has the same name as this node"];
-    // The reason appears in a report only after the node has closed.
+    // The reason is reported only if the node has closed since this answer.
     return result.overlay === overlay
       ? ["answered", "has closed"]
       : ["foreign", "uses another protocol"];

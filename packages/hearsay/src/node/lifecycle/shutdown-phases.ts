@@ -78,7 +78,7 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
       { step: "handOverMaps", close: UNLIMITED },
     ],
   },
-  // A seed that has just learned of this node should also learn of its leave.
+  // Finish a join in flight, so that a seed that learns of this node also learns of its leave.
   { until: "flush", rows: [{ step: "awaitJoin", close: ROUND_TRIP_MS }] },
   // From this phase until the leave is announced, requests for this node's keys have to wait, so
   // these phases are short.

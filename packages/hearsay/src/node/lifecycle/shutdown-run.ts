@@ -1,16 +1,16 @@
 /**
- * Tracks one execution of `close`, `leave` or `stop`: its outcome, the work that it waits for, and
- * what has timed out.
+ * Tracks one execution of `close`, `leave` or `stop`. Every timeout that a step records appears in
+ * one `trouble` error. That error covers only these timeouts: its absence does not prove that
+ * another member has this node's data.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 
-// The limit keeps the log line readable.
 /**
- * The number of items that the message of a `trouble` event names during a shutdown. The error's
- * `received` field lists all items.
+ * The number of items that the message of a `trouble` event names during a shutdown. The limit
+ * keeps the log line readable, and the error's `received` field lists all items.
  */
 const MAX_NAMED = 20;
 
@@ -60,7 +60,6 @@ export class ShutdownRun {
     if (!(await this.#deadline.wait(promise, limit))) this.timedOut([name], awaited);
   }
 
-  /** Records what timed out. */
   timedOut(names: readonly string[], awaited: Awaited = "members"): void {
     for (const name of names) this.#timedOut.set(name, awaited);
   }

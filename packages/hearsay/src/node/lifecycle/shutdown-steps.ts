@@ -57,8 +57,8 @@ const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
  */
 const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
 /**
- * The longest total time by which a slow line extends `leave`. The data that makes progress may be
- * the program's own traffic, while the awaited member is blocked.
+ * The longest total time by which a slow transfer extends `leave`. A limit is needed because the
+ * progress may be unrelated traffic.
  */
 const MAX_EXTENSION_MS = MINUTE_MS;
 /** A hand-over sends no bulk data while the replicas compare their contents. */
@@ -208,29 +208,28 @@ export class ShutdownSteps {
     // `flushAll` has its own timeout, after which it returns the names of the unconfirmed maps.
     const isDone = await this.#deadline.wait(unconfirmed, this.#deadline.limit("snapshots"));
     const names = isDone ? await unconfirmed : ["the latest writes to maps"];
-    // That timeout does not allow for a stall of this process.
+    // Retry if a stall of this process has used up the timeout of `flushAll`.
     const hasTime = this.#deadline.stalledMs > stalledMs && this.#deadline.leftMs(limit) > 0;
     if (names.length > 0 && hasTime) return this.flushWrites(limit, flush);
     this.#run.timedOut(names);
   }
 
-  /** Like `flushWrites`, but continues beyond the limit while data is crossing a slow line. */
+  /** Like `flushWrites`, but continues beyond the limit while a slow transfer makes progress. */
   async flushWritesWhileSending(limit: Limit): Promise<void> {
     const { maps } = this.#node.subsystems;
     if (maps === undefined) return;
-    // A hand-over that has timed out cannot be resumed, but a second call can shorten its timeout.
+    // Start with the longest timeout, because a hand-over can be shortened but not resumed.
     const unconfirmed = maps.flushAll(this.#deadline.leftMs(limit) + MAX_EXTENSION_MS, "await");
     if (await this.#waitForData(unconfirmed, limit)) return this.#run.timedOut(await unconfirmed);
     const names = await maps.flushAll(0, "await");
-    // Only the first call names the maps that failed early. It may still wait for a commit.
+    // Prefer the result of the first call, which also names the maps that failed early.
     const isDone = await this.#deadline.wait(unconfirmed, limit);
     this.#run.timedOut(isDone ? await unconfirmed : names);
   }
 
   /**
-   * Flushes the writes to maps. A node that has the only copy of a map waits for a slow successor
-   * until the limit. It leaves its rings first, because the platform may kill the process during
-   * that wait.
+   * Flushes the writes to maps. A node with the only copy of a map waits for a successor until the
+   * limit, and leaves its rings first, because the platform may kill the process during that wait.
    */
   async handOverMaps(limit: Limit): Promise<void> {
     const { maps, readiness } = this.#node.subsystems;
@@ -246,8 +245,8 @@ export class ShutdownSteps {
     const others = membership.members().filter(({ state }) => state !== "dead");
     await this.#leaveRingsEarly();
     await Promise.all([flushed, this.#isSearching && this.#finishSearch(limit)]);
-    // A successor that stays blocked is declared dead, which ends the waits without an error, so it
-    // is reported here.
+    // Report the members that were declared dead during the wait, because that ends a hand-over
+    // without an error.
     const dead = others.filter(({ name }) => membership.member(name)?.state === "dead");
     if (!this.#hasFormedPeer) this.#run.timedOut(dead.map(({ name }) => `an answer from ${name}`));
   }
@@ -365,7 +364,9 @@ export class ShutdownSteps {
     return false;
   }
 
-  /** Requests for this node's keys would otherwise wait until it has left the cluster. */
+  /**
+   * Moves this node's keys now, so that their requests need not wait until it has left the cluster.
+   */
   #announceDrain(): void {
     this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
   }
@@ -382,7 +383,10 @@ export class ShutdownSteps {
     this.#earlyLeave = groups.leave();
   }
 
-  /** A spare can take the maps at once, while the question to a blocked member is still unflushed. */
+  /**
+   * Leaves the rings early if the maps are handed over but the sessions are still unflushed,
+   * because the platform may kill the process during that wait.
+   */
   async #leaveRingsIfSessionsAreSlow(): Promise<void> {
     const flushed = this.#sessionsFlushed;
     if (flushed === undefined || this.#node.subsystems.maps === undefined) return;
@@ -436,7 +440,6 @@ export class ShutdownSteps {
     for (const work of stuck) work.giveUp();
   }
 
-  /** Returns the request handlers that are running. */
   #handlers(): Work[] {
     return this.#node.subsystems.requests?.handlers.running() ?? [];
   }

@@ -213,7 +213,6 @@ export class Publications {
     });
   }
 
-  /** Sends a command to `PubSub`, if the node is running. */
   command(command: PubSubCommand): void {
     const node = this.#host.running as TopicNode | undefined;
     node?.driver.command(node.pubSub.name, command);
@@ -314,8 +313,8 @@ export class Publications {
       this.#awaitsJoin = true;
       return false;
     }
-    // A node that shuts down has little time, so a slow subscriber must not cost the others their
-    // messages.
+    // During a shutdown, wait only for the fastest subscriber, so that a slow subscriber cannot
+    // keep the messages from the others.
     const isFinal = this.#finalFlushes > 0;
     const isCongested =
       delivery === "tree"

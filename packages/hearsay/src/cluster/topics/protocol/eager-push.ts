@@ -103,8 +103,8 @@ export class EagerPush {
   }
 
   /**
-   * Replaces the edges of a stream. A peer whose edge ends before it was sent all batches is told
-   * so, because it may have asked for them, and would keep waiting for this node.
+   * Replaces the edges of a stream. A peer that loses its edge while batches are queued for it is
+   * notified, so that it asks another source.
    */
   replaceFeeds(stream: TopicStream, feeds: StreamFeed[], { effects }: PubSubContext): void {
     const { feeds: before, head, name } = stream;
@@ -126,10 +126,10 @@ export class EagerPush {
   }
 
   /**
-   * Announces the batch at `position` instead of sending it, because the receivers may have fetched
-   * it elsewhere. A receiver with data in flight is still sent the batch, because it would not
-   * graft a second time. A receiver that has not asked for an announced batch has another source,
-   * so later batches are announced to it even if they are not `isLate`.
+   * Announces the batch at `position` instead of sending it, if it `isLate` and the receiver may
+   * have fetched it elsewhere. A receiver with data in flight still gets the batch, because it
+   * would not graft again. An edge carries only announcements from then on, until its receiver
+   * grafts.
    */
   offer(stream: TopicStream, position: number, isLate: boolean, context: PubSubContext): void {
     for (const feed of stream.feeds) {

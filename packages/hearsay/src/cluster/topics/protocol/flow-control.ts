@@ -102,11 +102,11 @@ export class FlowControl implements BatchHolder {
     const { stream, position } = batch;
     const { isPaced, feeds } = stream;
     const isNew = isRecent(batch, context.now);
-    // A small stream needs no multicast for old batches: they fit into the relays' send queues.
+    // Old batches of a small stream need no confirmation, because they fit into the relays' queues.
     const mayLag = isNew || (isPaced && stream.bytes > SEND_QUEUE_BYTES);
     if (mayLag && feeds.some(isRelay) && this.#awaitsConfirmation(batch, context)) return true;
     if (!isPaced && !isNew) {
-      // Only the fastest subscriber is still waited for.
+      // With `fastest`, an old batch is held only while no subscriber has it.
       if (this.#isReadHere(stream) || feeds.some(({ next }) => next > position)) return false;
     }
     for (const { peer, next } of feeds) {
@@ -115,12 +115,13 @@ export class FlowControl implements BatchHolder {
       if (state === "free" || state === "slow" || (state === "stuck" && isPaced)) return true;
     }
     if (position <= stream.declined) {
-      // The lease outlasts a pause during which the multicast would bypass the subscriber.
+      // Also hold a declined batch while a reader is behind, because the multicast skips a paused
+      // subscriber.
       return (
         this.#readers.isAnyBehind(stream.name.topic) || this.#awaitsConfirmation(batch, context)
       );
     }
-    // A subscriber may still decline a batch that was sent a moment ago.
+    // A session can acknowledge a batch before the subscriber's `streamDeclined` arrives.
     const mayBeDeclined = batch.isHeld && feeds.length > 0 && (isNew || stream.overdue > 0);
     return mayBeDeclined && this.#awaitsConfirmation(batch, context);
   }

@@ -5,11 +5,12 @@
  *     announced ── the tree delivers nothing in time ──▶ graft a source
  *     graft ────── no answer, or not in its log ───────▶ graft the next source, the publisher last
  *
- * A gap has a timer unless it is paused. The last source is asked again and again, because a source
- * can drop a request without the subscriber noticing.
+ * Invariant: each gap has a timer unless it is paused, so a gap is retried until it is filled or
+ * given up. The last source is asked repeatedly, because a source can drop a request without the
+ * subscriber noticing.
  *
- * A subscriber whose source has evicted the messages asks the publisher next, if the stream is paced.
- * Only the publisher holds messages beyond its log, and each other source would fill a slow line with
+ * A subscriber whose source has evicted the messages asks the publisher next, if the stream is
+ * paced. Only the publisher holds messages beyond its log, and any other source would only send the
  * messages that follow the gap.
  *
  * When every source has answered that it lacks the first missing messages, the source that lacks
@@ -89,7 +90,9 @@ interface Gap {
   /** The highest position that is known to be older than the subscription. */
   history: number;
   waitMs: number;
-  /** Follows the time that a batch takes to arrive. No node is asked before `patientUntil`. */
+  /**
+   * `silence` tracks how long a batch takes to arrive. No source is asked before `patientUntil`.
+   */
   readonly silence: SilenceTimer;
   patientUntil: number;
   /** The nodes that are ahead of this one, in the order in which they are asked. */
@@ -111,8 +114,8 @@ interface Gap {
   /** The time at which the next request was first postponed. */
   postponedAt: Instant;
   /**
-   * Whether the next request waits for no batch. With the pace `fastest`, the trickle from a slow
-   * relay must not delay the graft onto the node that has bypassed the relay.
+   * Whether the next request does not wait for arriving batches. With the pace `fastest`, batches
+   * from a slow relay must not delay the graft onto a faster source.
    */
   isUrgent: boolean;
   /** Whether no source is asked, because this node has declined the missing batches. */

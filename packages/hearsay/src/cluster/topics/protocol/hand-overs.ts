@@ -106,7 +106,8 @@ export class StreamHandOvers {
     const { stream } = batch;
     const { id } = stream.name;
     if (this.confirming.has(id)) return;
-    // A paused member may yet decline the batch. But if it is a relay, its subtree cannot wait.
+    // Wait for a paused member, because it may still decline the batch. A stream with relays does
+    // not wait, because a paused relay would block its subtree.
     const patientUntil = stream.feeds.some(isRelay) ? -Infinity : recentUntil(batch);
     this.confirming.set(id, { head: stream.head, patientUntil });
     // The stream id is negated to distinguish it from a ticket.

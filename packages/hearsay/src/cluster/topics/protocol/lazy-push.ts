@@ -123,7 +123,8 @@ export class LazyPush {
     if (context.now < this.announceAt) return;
     for (const id of this.grown) {
       const stream = this.#streams.get(id);
-      // An announcement would overtake the batches, and the substitute would graft this node.
+      // On a slow uplink, postpone the announcement. It would overtake the batches, and the
+      // substitute would request a second copy.
       if (stream !== undefined && isOwnLineSlow(stream, context)) continue;
       this.grown.delete(id);
       if (stream !== undefined) this.toSubstitutes(stream, this.waitOf(stream), context);

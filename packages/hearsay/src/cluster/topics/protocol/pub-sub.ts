@@ -543,7 +543,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (isDeclined || position > stream.head + 1) {
       effects.drop(isDeclined ? "declined" : "afterGap");
       const last = { head: position + count - 1, number: number + count - 1, ageMs };
-      // The rest of the parent's log would be dropped too, and would compete with the answer.
+      // Prune the parent, whose batches all follow the gap and would delay the held batches.
       if (message.isTree && grafts.readsHeld(stream.name.id)) {
         effects.post(peer, { type: "pruneStream", id: stream.name.id });
       }

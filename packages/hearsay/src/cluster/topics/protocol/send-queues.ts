@@ -64,7 +64,7 @@ interface TopicSendQueue {
   /** Whether a batch was posted since the session was last seen with nothing in flight. */
   hasBatch: boolean;
   fullAt: number;
-  /** The latest time at which the queue was still being read although it had long been full. */
+  /** When the queue last made progress after it had been full for a long time. */
   crawledAt: number;
 }
 
@@ -91,9 +91,9 @@ export class TopicSendQueues {
   }
 
   /**
-   * Returns how long a multicast tolerates a pause of this peer. A slow line drops packets, so a
-   * peer on such a line may pause for as long as any responsive subscriber. A stream that is not
-   * paced waits for progress only on a line that is known to be slow.
+   * Returns how long a multicast tolerates a pause of this peer, or `undefined` if progress does
+   * not extend the wait. A peer that has recently been slow gets the longest pause, because a
+   * saturated link drops packets.
    */
   graceMs(peer: PeerId, isPaced: boolean, { now, effects }: PubSubContext): number | undefined {
     if (now - (this.queues.get(peer)?.crawledAt ?? -Infinity) < OUTAGE_MS) return UNRESPONSIVE_MS;

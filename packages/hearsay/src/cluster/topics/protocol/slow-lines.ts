@@ -1,6 +1,7 @@
 /**
- * Tells a sender whose line makes a stream slow: its own line, or the line of one receiver. A
- * detour helps only in the second case. In the first case, each detour adds a copy to the slow line.
+ * Determines whether the bottleneck of a stream is this node's own uplink or the link of one
+ * receiver. A detour helps only in the second case. In the first case, it adds a copy to the
+ * bottleneck.
  * @module
  */
 import { CONVERGENCE_MS, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
@@ -12,18 +13,18 @@ import type { TopicStream } from "./stream.ts";
 import type { PubSubContext } from "./wire.ts";
 
 /**
- * Returns whether a stream is slow on every edge. A single slow edge proves nothing, so it counts
- * only for a stream that waits for its slowest subscriber anyway.
+ * Whether a stream is slow on every edge. A single slow edge does not locate the bottleneck, so it
+ * counts only for a stream that waits for its slowest subscriber anyway.
  */
 export function isOwnLineSlow({ feeds, isPaced }: TopicStream, context: PubSubContext): boolean {
   if (feeds.length === 1 && !isPaced) return false;
   const { now, effects } = context;
   const silences = feeds.map(({ peer }) => {
-    // A window that was measured on a faster line shrinks only with the next acknowledgement.
+    // The window lags: it shrinks only with the next acknowledgement.
     const isSlow = hasSmallWindow(peer, context) || (feeds.length > 1 && isStarved(peer, context));
     return isSlow ? (effects.silentSince?.(peer) ?? NEVER) : -Infinity;
   });
-  // A full line drops packets, so some of its sessions pause while others make progress.
+  // Progress on one edge is enough, because a saturated link stalls some sessions at a time.
   return (
     silences.some((since) => since !== NEVER && since > now) &&
     silences.every((since) => now - since < CONVERGENCE_MS)

@@ -102,10 +102,9 @@ export interface SeedsOptions {
 /** How many times the delay between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 
-// By this time, nodes that were started together are up, and the operator is still watching.
 /**
- * The time after which a node that has not joined prints a warning, even without a listener. It
- * does not warn earlier, because nodes that start together miss each other at first.
+ * The time after which a node that has not joined prints a warning, even without a listener. Nodes
+ * that start together have found each other by then, and the operator is still watching.
  */
 export const QUIET_START_MS = 3000;
 
@@ -165,9 +164,8 @@ export class Seeds implements SeedSource {
   }
 
   /**
-   * A restarted seed learns of individual members when they announce themselves, and its own seeds
-   * may be down. Only a whole member list makes the node ready, so the node fetches a list unless
-   * one arrives soon.
+   * Fetches a whole member list if the node knows members only from gossip, and no list arrives
+   * soon. Only a whole list makes the node ready, and its seeds may be down.
    */
   memberJoined(): void {
     const { clock, lacksList, fetchList } = this.#options;
@@ -181,8 +179,8 @@ export class Seeds implements SeedSource {
   }
 
   /**
-   * The joined nodes may have no seeds themselves. If such a node restarts, it would bootstrap a
-   * second ring unless the rings call it as they call a seed.
+   * Treats explicitly joined addresses as seeds. A node at such an address may have no seeds
+   * itself, and would bootstrap a second ring after a restart unless the rings call it.
    */
   joinedByHand(addresses: readonly Address[]): void {
     const earlier = this.#joined.filter((address) => !addresses.includes(address));

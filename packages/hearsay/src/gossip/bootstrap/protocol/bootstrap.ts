@@ -327,7 +327,7 @@ export class Bootstrap {
 
   #pauseMs(members: readonly KnownMember[], now: Instant): number {
     const isStarting = this.#phase === "forming" && now < this.#startedAt + STARTING_MS;
-    // Until a registry lists this node, a new instance would take itself for the first.
+    // Retry quickly until this node is registered, because a new instance could not find it.
     const isUnregistered = this.#options.isRegistry && this.#answers === 0;
     return isStarting || isUnregistered ? ASK_MS.starting : steadyMs(members);
   }
@@ -377,7 +377,8 @@ export class Bootstrap {
       if (this.#listedAt >= this.#firstAt) this.#form("first", effects);
     } else if (this.#listedAt >= this.#wholeAt && candidates.areTried) {
       const { hasSilent } = candidates;
-      // With `aloneAfterMs: Infinity`, one dead host in the list must not block a cluster forever.
+      // The wait for silent addresses is limited even with `aloneAfterMs: Infinity`, because the
+      // list may name a dead host.
       const hasTimedOut =
         this.#phase === "alone" ||
         (this.#aloneAt === NEVER && now >= this.#startedAt + STARTING_MS);
