@@ -52,7 +52,7 @@ export class Inflow {
 
   onChange(peer: PeerId, { now, effects }: InputContext): void {
     this.expect(peer, now);
-    if ((effects.transferMs?.(peer) ?? 0) >= SLOW_CHANGE_MS) this.#sample(now);
+    if ((effects.transferMs?.(peer) ?? 0) >= SLOW_CHANGE_MS) this.#addSample(now);
   }
 
   isQueueing({ now, effects }: InputContext): boolean {
@@ -62,18 +62,18 @@ export class Inflow {
       if (effects.isReceiving?.(peer) === true)
         at = Math.max(at, effects.receivedAt?.(peer) ?? now);
     }
-    this.#sample(at);
-    return this.#counts(now);
+    this.#addSample(at);
+    return this.#hasRecentSample(now);
   }
 
-  #sample(at: number): void {
+  #addSample(at: number): void {
     if (at <= this.arrivingAt) return;
-    if (this.#counts(at)) this.silence.onProgress(at - this.arrivingAt);
+    if (this.#hasRecentSample(at)) this.silence.onProgress(at - this.arrivingAt);
     else this.silence = new SilenceTimer();
     this.arrivingAt = at;
   }
 
-  #counts(at: number): boolean {
+  #hasRecentSample(at: number): boolean {
     return at - this.arrivingAt < this.silence.limitMs(SAMPLE_MS);
   }
 

@@ -67,7 +67,7 @@ export class MapHandOver {
    * @param favourite the neighbour that most probably has this node's latest writes
    */
   advance(stores: readonly MapStore[], favourite: PeerId, context: RelayContext): boolean {
-    const pending = stores.filter((store) => this.#isPending(store));
+    const pending = stores.filter((store) => this.#lacksConfirmation(store));
     const further = this.#candidates(favourite).slice(0, this.#countDue(pending, context));
     for (const peer of further) this.asked.add(peer);
     if (further.length > 0)
@@ -116,7 +116,7 @@ export class MapHandOver {
    */
   #countDue(pending: readonly MapStore[], { now, effects }: RelayContext): number {
     let count = Number(now >= this.nextAt);
-    const isSilent = [...this.asked].every((peer) => {
+    const areAllSilent = [...this.asked].every((peer) => {
       const link = this.#neighbours.links.get(peer) as PacedLink;
       // A request may be waiting behind writes.
       if (link.isAwaiting) return link.isSilent;
@@ -128,12 +128,12 @@ export class MapHandOver {
       const states = new Set(Array.from(this.asked, (peer) => answers.get(peer)));
       if (states.has("comparing") || states.has("searching") || states.has(undefined)) continue;
       if (!states.has("asked")) count = 1;
-      else if (isSilent) return Infinity;
+      else if (areAllSilent) return Infinity;
     }
     return count;
   }
 
-  #isPending(store: MapStore): boolean {
+  #lacksConfirmation(store: MapStore): boolean {
     const { answers } = this.#requestOf(store);
     return store.index.tree.size > 0 && ![...answers.values()].includes("complete");
   }

@@ -90,16 +90,16 @@ export class Drain {
     if (handlers !== undefined && handlers.running().length > 0) return "its request handlers";
     if (maps?.snapshots !== undefined) return "saving its snapshots";
     if (maps?.lacksSuccessor === true) return "handing over its maps";
-    if (subsystems.need("groups").isNeeded(this.#isAlone)) return "handing over its votes";
+    if (subsystems.need("groups").isNeeded(this.#hasNoLivePeer)) return "handing over its votes";
     if (running?.durable !== undefined && !this.#isWithdrawn) return "withdrawing from discovery";
-    if (this.#isAlone && subsystems.readiness.by !== undefined) return undefined;
+    if (this.#hasNoLivePeer && subsystems.readiness.by !== undefined) return undefined;
     if (this.#flushedMessages < this.#sentMessages) return "sending its messages";
     return handlers?.hasServedKeys === true && !this.#hasGivenUpKeys()
       ? "handing over its keys"
       : undefined;
   }
 
-  get #isAlone(): boolean {
+  get #hasNoLivePeer(): boolean {
     return this.#node.running?.membership.livingPeers().length === 0;
   }
 
@@ -128,7 +128,7 @@ export class Drain {
   #hasGivenUpKeys(): boolean {
     const { running, subsystems } = this.#node;
     const members = running?.membership.members() ?? [];
-    const isHonoured = subsystems.need("groups").draining.withoutKeys(members).size > 0;
-    return this.#isAnnounced && isHonoured && this.#hasStayingMember();
+    const doKeysMove = subsystems.need("groups").draining.withoutKeys(members).size > 0;
+    return this.#isAnnounced && doKeysMove && this.#hasStayingMember();
   }
 }

@@ -74,8 +74,8 @@ export class DeclinedStreams {
     let room = isFull ? 0 : behind === "none" ? Infinity : MAX_RESUMED_STREAMS;
     for (const id of this.queues.get(topic) ?? []) {
       const stream = this.#streams.get(id);
-      const isHeld = stream !== undefined && this.#publishers.isLive(stream.name);
-      if (!isHeld || room-- > 0) this.#resume(topic, id, now);
+      const hasLivePublisher = stream !== undefined && this.#publishers.isLive(stream.name);
+      if (!hasLivePublisher || room-- > 0) this.#resume(topic, id, now);
     }
   }
 

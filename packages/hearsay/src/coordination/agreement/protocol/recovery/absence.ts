@@ -15,7 +15,7 @@ import { isLeased, isQuorum } from "../quorums.ts";
 import { hasObjection, supportersOf, votersOf } from "../consensus/vote-count.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
-import { exitOf, isExemptFromCheck, isUnlisted } from "./discovery-check.ts";
+import { exitOf, isDroppedByExactList, isUnlisted } from "./discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** The voters that are gone with their state, and that may have had the only copies of a commit. */
@@ -189,7 +189,7 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
     name === self || !isMissing(name) || cannotAnswer(name);
   const live = [...cluster.live.keys()].filter((name) => !cluster.isExitedMember(name));
   const others = [...live, ...failed, ...unmet].filter(
-    (name) => !isExemptFromCheck(step, election, name),
+    (name) => !isDroppedByExactList(step, election, name),
   );
   const all = [self, ...others];
   if (all.every(isPresent)) return [];

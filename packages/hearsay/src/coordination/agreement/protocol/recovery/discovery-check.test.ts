@@ -4,7 +4,7 @@ import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import {
   bootstrapObstacle,
-  isExemptFromCheck,
+  isDroppedByExactList,
   isLongUnlisted,
   isUnlisted,
   recoveryObstacle,
@@ -93,7 +93,7 @@ test.for<[Partial<InstanceListing>, boolean]>([
   const step = new LedRing();
   step.list("bc");
   step.list("b", { isExact: true, ...more });
-  expect(isExemptFromCheck(step, step.election({ b: {} }), "c")).toBe(isExempt);
+  expect(isDroppedByExactList(step, step.election({ b: {} }), "c")).toBe(isExempt);
 });
 
 test("a list without this node drops no instance, and a new order is no change", () => {

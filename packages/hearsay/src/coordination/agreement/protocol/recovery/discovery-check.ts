@@ -81,7 +81,11 @@ export function isUnlisted(step: CandidateFacts, election: Election, name: strin
   const { latest } = instances;
   if (!ring.dropsUnlisted || latest?.hasSelf !== true) return false;
   const address = cluster.addressOf(name);
-  if (address !== undefined && instances.has(address) && !isReplaced(step, election, name))
+  if (
+    address !== undefined &&
+    instances.has(address) &&
+    !hasAnswerFromAddress(step, election, name)
+  )
     return false;
   const since = (address && instances.unlistedSince(address)) ?? ring.leaderlessSince;
   const leasesEndAt = later(ring.leaderlessSince, timing.graceMs);
@@ -93,21 +97,29 @@ export function isUnlisted(step: CandidateFacts, election: Election, name: strin
  * address. Such a member cannot bootstrap the ring elsewhere: if it is running, it reads the same
  * list, and waits for this node.
  */
-export function isExemptFromCheck(step: CandidateFacts, election: Election, name: string): boolean {
+export function isDroppedByExactList(
+  step: CandidateFacts,
+  election: Election,
+  name: string,
+): boolean {
   const { cluster, now } = step;
   const { isExact, hasSelf } = cluster.instances.latest ?? {};
   if (!isExact || !hasSelf || election.answers.has(name)) return false;
-  return cluster.isLostFromList(name, now) || isReplaced(step, election, name);
+  return cluster.isLostFromList(name, now) || hasAnswerFromAddress(step, election, name);
 }
 
 /** Whether a bootstrap waits for members that the next exact list could drop. */
-export function awaitsDrop({ ring, cluster }: CandidateFacts): boolean {
+export function isBlockedWithExactList({ ring, cluster }: CandidateFacts): boolean {
   const isWaiting = ring.replicated === undefined && ring.awaited !== undefined;
   return isWaiting && cluster.instances.latest?.isExact === true;
 }
 
 /** Whether the election has an answer from this member's address. */
-function isReplaced({ cluster }: CandidateFacts, { answers }: Election, name: string): boolean {
+function hasAnswerFromAddress(
+  { cluster }: CandidateFacts,
+  { answers }: Election,
+  name: string,
+): boolean {
   const address = cluster.addressOf(name);
   return [...answers.keys()].some((other) => cluster.addressOf(other) === address);
 }
