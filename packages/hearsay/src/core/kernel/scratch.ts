@@ -7,7 +7,6 @@
  * A borrowed array has one owner, which lends it only for the duration of a call, and returns it at
  * most once. It never reaches the application, an event or an effect, because the rest of its
  * buffer contains earlier data. An array that is not returned is garbage collected as usual.
- * @see docs/internals/messaging.md#buffers
  * @module
  */
 

@@ -10,7 +10,7 @@
  * Standard Schema does not expose which fields are defaults. A field therefore counts as a default
  * if only the output has it, and if the schema gives the same output when the field is added to the
  * input.
- * @see docs/internals/messaging.md#schemas
+ * @see docs/protocols/requests.md#schemas
  * @module
  */
 import { afterValidation, fieldAt } from "./validator.ts";

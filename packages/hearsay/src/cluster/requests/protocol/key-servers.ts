@@ -14,7 +14,7 @@
  * A node asks a member whether it has a handler only when a request needs to know. From then on,
  * the member reports changes without being asked. An answer stays valid until the next answer
  * arrives, so a member that hangs or has crashed does not block keys that it was not serving.
- * @see docs/internals/messaging.md#finding-a-handler
+ * @see docs/protocols/requests.md#finding-a-handler
  * @module
  */
 import {
