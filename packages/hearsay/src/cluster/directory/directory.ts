@@ -204,8 +204,8 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
 
   get unheard(): readonly PeerId[] {
     const table = this.table;
-    // A row that is still at its first version comes from a survey without keys, so the member's
-    // names are still unknown.
+    // A row at its first version comes from a survey without keys, so the member's names are
+    // unknown.
     const names = this.passedOver.filter((name) => table.versionOf(name) === table.runOf(name));
     return names.flatMap((name) => this.ring.named(name) ?? []);
   }
@@ -329,8 +329,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
     if (now >= this.multicastAt) {
       this.multicastAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
-      // A repeated survey includes the keys: they have already been declared, so withholding them
-      // would protect nothing.
+      // A repeated survey includes the keys, because they have already been declared.
       const changes = this.own.beginMulticast(this.ring.hasRelays && !this.newcomers.isRepeating);
       this.newcomers.beginMulticast(changes);
       this.multicasts.finish(this.multicasts.begin(source, changes, context), [], context);

@@ -188,13 +188,13 @@ export class AckedMulticasts<P, F, T extends MulticastContext> {
     }
   }
 
-  /** On a slow line, the probe waits behind the multicast and other data. */
+  /** A late probe is excused while the session makes progress, because it may be queued. */
   #onProbeLate(peer: PeerId, receiver: Receiver, context: T): void {
     const { now, effects } = context;
     const graceMs = this.#dependencies.graceMs?.(peer, context);
     const since = effects.silentSince?.(peer) ?? NEVER;
     if (graceMs !== undefined && since !== NEVER) {
-      // A distant receiver is not silent, or its subtree would be tried one member after the other.
+      // Allow for the round trip, so that a distant receiver does not count as silent.
       const waitMs = Math.max(this.#timing.probeMs + graceMs, effects.responseMs?.(peer) ?? 0);
       const silentAt = later(since, waitMs);
       if (silentAt > now) return this.timers.set(peer, silentAt);

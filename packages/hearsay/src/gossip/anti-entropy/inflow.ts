@@ -3,7 +3,7 @@
  * then probably in that queue, and requesting them again would transfer them twice.
  *
  * Invariant: `isQueueing` is true only while the latest _sample_ is recent. A sample is a time at
- * which a message was partly received, which is nearly always the case on a saturated link, and
+ * which a message was partly received, which is nearly always the case on a saturated line, and
  * rarely on any other.
  *
  * The estimate affects only cost. Callers use it to choose a session or to postpone a request, and

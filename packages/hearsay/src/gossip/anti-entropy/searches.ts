@@ -398,7 +398,7 @@ export class Searches {
       state.queue = [];
       state.awaited?.add(peer);
       if (!mayCompare(state, isPosted)) return;
-      // Use the session on a saturated link, which drops datagrams.
+      // Use the session on a saturated line, which drops datagrams.
       const usesSession = isPosted || this.#parts.inflow.isQueueing(context);
       state.comparison = usesSession ? "session" : "datagram";
       state.comparisons++;

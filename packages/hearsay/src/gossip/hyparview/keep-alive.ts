@@ -99,7 +99,8 @@ export class KeepAlive {
         silent.push(peer);
         continue;
       }
-      // A message that has waited during the pause has already moved `silentAt` behind the pause.
+      // Add this node's pause, but with a cap, because a message that was read after the pause has
+      // already moved `silentAt`.
       const latestAt = later(now, SILENT_PERIODS.afterExchange * this.#periodMs);
       pulse.silentAt = earlier(later(pulse.silentAt, now - dueAt), latestAt);
       this.deadline = earlier(this.deadline, pulse.silentAt);

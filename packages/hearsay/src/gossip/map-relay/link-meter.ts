@@ -19,13 +19,15 @@ import type { Instant } from "../../core/kernel/index.ts";
  * so the marks of a transfer that fills its line are late.
  */
 export const LATE_MS = 200;
-/** Above this rate (4 Mbit/s), late marks more probably show a busy process than a full line. */
+/**
+ * Above this rate (4 Mbit/s), late marks more probably show a busy process than a saturated line.
+ */
 const SLOW_BYTES_PER_MS = 500;
 /** Fewer bytes measure only the queue that other links have caused. */
 const SAMPLE_BYTES = 2 << 10;
 /**
  * The least wait for any bytes after a mark, in addition to the round trip. A neighbour that is
- * receiving a long part sends only one pong a second, and a full line loses packets.
+ * receiving a long part sends only one pong a second, and a saturated line loses packets.
  */
 const SILENCE_MS = { usual: 3 * ROUND_TRIP_MS, slowLink: 3 * RESPONSE_MS } as const;
 

@@ -28,9 +28,9 @@ const MAX_UNWRITTEN_BYTES = 64 << 10;
 const MAX_NEIGHBOUR_QUEUE_BYTES = 4 << 20;
 /** A link stays slow for this long and a round trip, which covers the gaps in a comparison. */
 const SLOW_MS = 1.5 * RESPONSE_MS;
-/** The longest stall of a transfer on a saturated link, while TCP retransmits a lost packet. */
+/** The longest stall of a transfer on a saturated line, while TCP retransmits a lost packet. */
 const STALL_MS = 4 * RESPONSE_MS;
-/** How long `hasBeenSlow` remembers a saturated link. */
+/** How long `hasBeenSlow` remembers a saturated line. */
 const REMEMBERED_MS = 30 * RESPONSE_MS;
 
 export class PacedLink {

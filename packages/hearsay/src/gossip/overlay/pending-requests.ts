@@ -109,8 +109,8 @@ export class PendingRequests {
   }
 
   /**
-   * Extends a request whose link has come up slowly. The peer evicts a neighbour when it accepts, so
-   * a request that is abandoned and repeated would keep breaking the links of a node on a full line.
+   * Extends a request whose link has come up slowly. A request must not be abandoned and repeated
+   * merely for being slow, because each acceptance makes the peer evict a neighbour.
    */
   onProgress(peer: PeerId, now: Instant): void {
     const request = this.waiting.find((one) => one.peer === peer);

@@ -1,9 +1,9 @@
 /**
  * The neighbours that have payloads queued for this node, according to their latest checkpoints.
  *
- * On a slow line, announcements and summaries overtake such a backlog by far. A request for the
- * missing payloads would only make them cross the line again, so requests wait while the neighbour's
- * bytes keep arriving. Without a backlog, nothing waits, so a failure is repaired as fast as ever.
+ * On a slow line, announcements and summaries arrive long before the payloads of such a backlog. A
+ * request would only transfer those payloads twice, so requests wait while the neighbour's bytes
+ * keep arriving. Without a backlog, no request waits.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
@@ -44,7 +44,7 @@ export class Backlogs {
     const backlog = this.byPeer.get(peer);
     if (backlog === undefined || now - backlog.since < forMs) return false;
     if (now - (links.receivedAt?.(peer) ?? -Infinity) < backlog.pauseMs) return true;
-    // On a full line, TCP can stall one connection for seconds while the others continue.
+    // On a saturated line, TCP can stall one connection for seconds while the others continue.
     for (const other of this.byPeer.keys())
       if (other !== peer && links.isReceiving?.(other) === true) return true;
     return false;

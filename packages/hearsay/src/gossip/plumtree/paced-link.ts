@@ -35,7 +35,7 @@ interface Part {
 
 /**
  * A publisher waits for a neighbour that receives this much within a second (`Pacing.isWaitedFor`).
- * A measured value would let every neighbour slow the publisher down to its own rate.
+ * The value is fixed, so that a slow neighbour cannot reduce the publisher to its own rate.
  */
 const CONGESTED_BYTES: number = 256 << 10;
 const BURST_MS = 100;

@@ -494,7 +494,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   ): void {
     if (!this.#shapesTree(message)) return;
     if (from !== tree.parent && this.backlogs?.isArriving(tree.parent, now, effects) === true) {
-      // Two backlogs take turns in being first. Each change of the parent would restart both.
+      // Keep a parent whose backlog is arriving, because a change of the parent restarts the
+      // backlog.
       if (!tree.isLazy(from)) this.#prune(tree, from, effects);
       return;
     }
@@ -653,8 +654,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   /**
-   * Handles a graft by which the parent says that it has lost its own path to the root. A backlog
-   * shows that the parent still has payloads, which further eager links would only repeat.
+   * Handles a graft by which the parent reports that it has lost its path to the root. The graft is
+   * ignored while the parent sends a backlog, which further eager links would only duplicate.
    */
   #onParentCutOff(tree: Tree, now: Instant, effects: Effects): void {
     const { parent } = tree;

@@ -17,7 +17,7 @@ import type { ClockLag, ClockLags } from "./clock-lags.ts";
 export const TICK_MS = 10;
 /** Latency alone causes smaller jumps. */
 export const LEAST_LAG_TICKS: number = RESPONSE_MS / TICK_MS;
-/** A jump falls short by the time that the peer's reading was in transit. */
+/** A jump is underestimated by the transit time of the peer's reading. */
 const TRANSIT_TICKS = ROUND_TRIP_MS / TICK_MS;
 
 export class ClusterClock {

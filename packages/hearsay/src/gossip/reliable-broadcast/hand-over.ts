@@ -182,9 +182,9 @@ export class HandOverSearch {
     this.attempts.delete(peer);
     const { log } = this.#shared;
     const obligations = this.#obligations;
-    // A publisher whose only peers are short-lived jobs must not stall, so it also accepts a
-    // receipt from a closing peer that has the messages but does not confirm them. The publisher
-    // then remains responsible for handing the messages over.
+    // A waiting publisher also accepts a closing peer that has the messages without confirming
+    // them, because all its peers may be short-lived. The publisher stays responsible for the
+    // hand-over.
     const isStalling =
       obligations.phase === "open" && this.flushed <= log.confirmed && log.confirmed < this.awaited;
     if (!isConfirmed && !(hasAll && isStalling)) return;

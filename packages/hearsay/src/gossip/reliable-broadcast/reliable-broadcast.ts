@@ -351,7 +351,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { time, startStamp, lags = [] } = summary;
     const before = this.clock.lags;
     this.#meet(time, context);
-    // The peer must know of this node's jump before it learns which messages this node has evicted.
+    // Send the clock jump first, because the peer needs it to judge the age of evicted messages.
     if (this.clock.lags !== before)
       this.#summaries.begin(peer, context.now - IN_FLIGHT_MS, context);
     for (const lag of lags) this.#addLag(lag, context.now);
@@ -473,7 +473,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.clock.addLag(lag, now);
     if (this.clock.lags !== lags) this.quiet?.restart(now);
     if (this.clock.startStamp === startStamp) return;
-    // The messages that this node took for history may have been published after its start.
+    // Reclassify the history, because some of it may have been published after the corrected start.
     for (const record of this.log.all) record.lastOfHistory = 0;
   }
 

@@ -77,8 +77,8 @@ export class SummaryExchange {
   bequeath(peer: PeerId, context: RepairContext): void {
     const { clock, links } = this.#shared;
     const own = this.#summaryOf(this.#periodUntil(clock.stampAt(context.now)), context);
-    // A stored tally is only valid together with its sender's records. Beside this node's records,
-    // it could count the earlier messages of a resumed publisher twice.
+    // A stored tally is only valid together with its sender's records. Combined with this node's
+    // records, it could count the earlier messages of a resumed publisher twice.
     const stored = this.#missingFromLegacy() === undefined ? undefined : this.legacy;
     const summary = {
       ...(stored ?? own),
@@ -119,7 +119,8 @@ export class SummaryExchange {
       return;
     }
     this.#obligations.expireSpread(cutoff, context.now);
-    // The tally lacks the losses that wait to be reported, so the peer would not recognize it.
+    // Postpone the comparison while losses are unreported, because the tally does not include them
+    // yet.
     if (this.#losses.pendingStamp <= horizon) return;
     const isLegacyDue = context.now - this.legacyAt >= LEGACY_WAIT_MS;
     if (isLegacyDue && horizon < (this.legacy?.horizon ?? 0) && this.#adoptLegacy(context))
@@ -163,8 +164,8 @@ export class SummaryExchange {
     const { log } = this.#shared;
     const { horizon, startStamp, isFinal } = theirs;
     if (theirs.old === undefined) return;
-    // A newcomer that has not reached this horizon has only a part of the tally. If other newcomers
-    // took that part for the whole, the older nodes would not recognize it, and report a loss.
+    // A newcomer that has not reached this horizon has only a partial tally, and must not pass it
+    // to another newcomer. Older nodes would not recognize that tally, and would report a loss.
     const isPartial = horizon > log.horizon && this.#startStamp() > horizon;
     if (isPartial && asksForTally(theirs)) return;
     const order = compareTallies(old, theirs.old);

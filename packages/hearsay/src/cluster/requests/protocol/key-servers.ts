@@ -260,8 +260,8 @@ export class KeyServers {
     let silent: string | undefined;
     for (const [rank, member] of line.entries()) {
       const peer = this.#peerToAsk(member);
-      // Only the owner is asked anew for every request. Otherwise, a loop of failing requests would
-      // keep all members busy.
+      // Only the owner is asked again for every request. Otherwise, a loop of failing requests
+      // would keep all members busy.
       const since = rank === 0 ? beganAt : beganAt - RECHECK_DOUBTED_MS;
       const answeredAt =
         peer === undefined ? now : (this.cache.get(peer)?.get(handler)?.answeredAt ?? NEVER);

@@ -93,7 +93,7 @@ export class TopicSendQueues {
   /**
    * Returns how long a multicast tolerates a pause of this peer, or `undefined` if progress does
    * not extend the wait. A peer that has recently been slow gets the longest pause, because a
-   * saturated link drops packets.
+   * saturated line drops packets.
    */
   graceMs(peer: PeerId, isPaced: boolean, { now, effects }: PubSubContext): number | undefined {
     if (now - (this.queues.get(peer)?.crawledAt ?? -Infinity) < OUTAGE_MS) return UNRESPONSIVE_MS;

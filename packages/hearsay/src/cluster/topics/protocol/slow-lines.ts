@@ -24,7 +24,7 @@ export function isOwnLineSlow({ feeds, isPaced }: TopicStream, context: PubSubCo
     const isSlow = hasSmallWindow(peer, context) || (feeds.length > 1 && isStarved(peer, context));
     return isSlow ? (effects.silentSince?.(peer) ?? NEVER) : -Infinity;
   });
-  // Progress on one edge is enough, because a saturated link stalls some sessions at a time.
+  // Progress on one edge is enough, because a saturated line stalls some sessions at a time.
   return (
     silences.some((since) => since !== NEVER && since > now) &&
     silences.every((since) => now - since < CONVERGENCE_MS)

@@ -13,7 +13,7 @@ import type { CallPurpose, OpenCall, Step } from "./state.ts";
  * row.
  */
 export const CALL_TIMEOUT_MS: number = CONVERGENCE_MS;
-/** The rise of the arrival lag that always counts, because the database rounds its clock. */
+/** The lag may always rise by this much, because the database rounds its clock. */
 const LAG_RISE_MS = 5;
 const FIRST_PAUSE_MS = 25;
 const LONGEST_PAUSE_MS = RESPONSE_MS / 2;
@@ -37,7 +37,7 @@ export function endCall({ state }: Step, id: number): OpenCall | undefined {
  */
 export function noteAnswer({ state, now }: Step, { sentAt }: OpenCall, nowMs: number): void {
   state.origin = Math.min(Math.max(state.origin ?? -Infinity, nowMs - now), nowMs - sentAt);
-  // One stalled call must not shorten the life of the next key.
+  // Limit the rise of the lag, so that one stalled call does not shorten the next time to live.
   state.arrivalLagMs = Math.min(
     nowMs - sentAt - state.origin,
     2 * state.arrivalLagMs + LAG_RISE_MS,

@@ -2,10 +2,9 @@
  * Provides the view of a ring with a policy. The view consists of the agreed members, and is valid
  * while this node's lease lasts, so each call reads the clock.
  *
- * The node acts for a key only if it owns the key both in the committed view and in the view that
- * it has accepted since. While weights are changing, the node uses the lower of its own two
- * weights, and the higher weight of each other member. This ensures that no two nodes own the same
- * key.
+ * Invariant: no two nodes own the same key. The node acts for a key only if it owns the key both in
+ * the committed view and in the view that it has accepted since. While weights are changing, the
+ * node uses the lower of its own two weights, and the higher weight of each other member.
  * @module
  */
 import type { Halt, ViewMember } from "../../agreement/protocol/index.ts";

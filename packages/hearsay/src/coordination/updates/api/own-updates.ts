@@ -6,7 +6,8 @@
  *              4 ──fn──▶ 5 ── "replace 4 with 5" ─────────────▶ leader
  *
  * The leader either confirms the swap, or replies with the current value, and the function runs
- * again.
+ * again. This node's calls of `update` on one key run in order; `add` and `set` do not wait for
+ * them.
  * @module
  */
 import { encodeBase64 } from "../../../core/codec/index.ts";

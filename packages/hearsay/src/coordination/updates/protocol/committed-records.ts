@@ -119,7 +119,8 @@ function keep(step: MapStep, store: MapStore, checkpoint: string): void {
 
 function askForSnapshot({ map, ring, effects }: MapStep, store: MapStore, isNew = true): void {
   const records = ring.replicated?.records.size ?? 0;
-  // Until its snapshot has the checkpoint, a replica cannot vote or succeed a leader that leaves.
+  // A replica outside the view needs the snapshot urgently, because its admission requires the
+  // checkpoint.
   const awaitsAdmission = ring.replicated?.members.every(({ run }) => run !== ring.run) === true;
   const isWorthIt = awaitsAdmission || records * KEYS_PER_RECORD >= store.size;
   const isUrgent = isNew && ring.disk.isUsed && isWorthIt;

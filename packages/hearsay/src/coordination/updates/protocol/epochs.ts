@@ -48,8 +48,7 @@ export function epochToCommit(step: MapStep, store: MapStore): StateEpoch | unde
 function nextEpoch({ map, ring }: MapStep, store: MapStore): StateEpoch | undefined {
   if (map.rule === "all" || ring.replicated === undefined) return undefined;
   const { epoch, position } = ring.replicated;
-  // The current position's id is not free, because the publication that started the current epoch
-  // has the same id as that epoch.
+  // The current position's id may already be the id of the current epoch.
   const nextId = position.id + 1;
   // The votes that version 0.4 stored have no epoch. An upgrade loses no commit, so all values
   // are adopted.

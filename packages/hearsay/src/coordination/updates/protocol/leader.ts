@@ -7,9 +7,9 @@
  *     a read         decide ──▶ answer
  *                    (under a read lease; without a lease, a read also waits for a commit)
  *
- * With a policy, no row enters a store before it is committed, and each row has a later stamp than
- * the row that it replaces. So neither a deposed leader nor a wrong clock can undo an answer. Calls
- * that arrive during a commit share the next commit.
+ * Invariant: with a policy, no row enters a store before it is committed, and each row has a later
+ * stamp than the row that it replaces. So neither a deposed leader nor a wrong clock can undo an
+ * answer. Calls that arrive during a commit share the next commit.
  * @module
  */
 import { describeThrown, later } from "../../../core/kernel/index.ts";

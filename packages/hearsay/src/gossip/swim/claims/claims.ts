@@ -529,8 +529,8 @@ export class Claims implements SuspicionEffects {
     const verdict = { type: "declaredDead", by, from } as const;
     const verifies = this.#config.suspicion && this.#config.lastCall;
     if (!verifies) return this.#fail(member, claim, verdict);
-    // When a partition heals, the gossip of the other side still says that the members of this side
-    // are dead. This node therefore calls the member itself before it accepts the claim.
+    // Verify a dead claim with last calls, because its author may have been partitioned from a
+    // member that is alive.
     const suspicion = { ...claim, type: "suspect" } as const;
     if (this.#wasUnreachable(by)) return this.handleSuspect(suspicion, source);
     if (this.suspicions.hasIgnoredCalls(member, this.receivedAt(member), this.#call.now))

@@ -25,9 +25,9 @@
  * Another member's dead claim starts the last calls immediately, so the suspicion then expires
  * within a probe interval.
  *
- * A suspicion does not expire while bytes from the suspect arrive on a link, because a full line
- * delays or drops acks and refutations. The bytes neither prevent nor restart a suspicion: they may
- * have been queued before a crash, and must not delay its detection.
+ * A suspicion does not expire while bytes from the suspect arrive on a link, because a saturated
+ * line delays or drops acks and refutations. The bytes neither prevent nor restart a suspicion:
+ * they may have been queued before a crash, and must not delay its detection.
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
@@ -272,10 +272,9 @@ export class Suspicions {
   }
 
   /**
-   * The time from which a suspect counts as silent. A crash is never declared sooner than a probe
-   * interval plus the minimum timeout after it, so only bytes that outlast their sender by more
-   * than a probe interval can delay the declaration. The papers' variants, which have no last
-   * calls, ignore links.
+   * The time from which a suspect counts as silent: the minimum timeout after its last bytes. That
+   * delays the detection of a crash only if bytes arrive more than a probe interval after the
+   * crash. The papers' variants, which have no last calls, ignore links.
    */
   #silentAt({ minTimeoutMs }: Suspicion, receivedAt: number): Instant {
     return (this.#config.lastCall ? receivedAt + minTimeoutMs : -Infinity) as Instant;

@@ -40,8 +40,8 @@ const SLACK_BYTES: number = 256 << 10;
 
 const UNRESPONSIVE_MS = CONVERGENCE_MS;
 /**
- * How long a reader makes no request after its request has expired. In a cycle of handlers, each
- * new request would stall the program again.
+ * How long a reader does not ask the publishers to wait after its request has expired. If handlers
+ * wait for each other, each new request would block them again.
  */
 const REST_MS = OUTAGE_MS;
 
