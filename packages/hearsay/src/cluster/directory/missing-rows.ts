@@ -115,7 +115,6 @@ export class MissingRows {
     if (row.asked === NO_PEER && at < this.timers.get(member)) this.#schedule(member, row, at);
   }
 
-  /** Called when a member has joined or returned. */
   onUp(member: string, now: Instant): void {
     const early = this.early.get(member);
     if (early === undefined) return;

@@ -400,7 +400,6 @@ export class Streams {
     return true;
   }
 
-  /** Routes decompressed bytes. */
   #onPlain(stream: Stream, bytes: Uint8Array): void {
     if (bytes.length === 0 || stream.isGone) return;
     if (stream.owner !== undefined) return stream.owner.chunk?.(stream.id, bytes);

@@ -130,7 +130,6 @@ export class ChangeSender {
     return this.full.has(peer);
   }
 
-  /** Records that a peer has answered an offer in its session. */
   answered(peer: PeerId, now: Instant): void {
     this.answeredAt.set(peer, now);
   }

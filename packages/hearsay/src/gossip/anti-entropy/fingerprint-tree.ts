@@ -311,7 +311,6 @@ export class FingerprintTree {
     this.nodes[FIELDS * leaf + LINK] = slot + LINK_OFFSET;
   }
 
-  /** The root of the branch that a leaf belongs to. */
   #branchOf(leaf: number): number {
     return leaf >>> Math.min(this.levels, BRANCH_LEVELS);
   }

@@ -46,7 +46,6 @@ interface OpenOffer {
   hasWidened: boolean;
 }
 
-/** The open offers of one store. */
 interface OfferQueue {
   readonly store: string;
   /** The offers by ticket, oldest first. */

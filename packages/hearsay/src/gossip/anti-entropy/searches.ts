@@ -95,7 +95,6 @@ interface SearchState {
   hasMetSnapshot: boolean;
   /** How the comparison of this attempt was begun, if there is one. */
   comparison: "none" | "datagram" | "session";
-  /** The number of comparisons that the search has begun. */
   comparisons: number;
   /** The time of the first request since the latest response. */
   askedAt: Instant | undefined;

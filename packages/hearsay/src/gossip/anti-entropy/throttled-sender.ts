@@ -75,11 +75,8 @@ interface Stream {
   isWaiting: boolean;
   /** The store that is being compared. It is known once the first bytes have arrived. */
   store: string | undefined;
-  /** The address that this node dialed. */
   readonly to: Address | undefined;
-  /** The number of messages that have been read from the stream. */
   messages: number;
-  /** When the latest chunk arrived. */
   chunkAt: number;
 }
 
@@ -173,7 +170,6 @@ export class ThrottledSender {
     if (others.length > 0) this.#stepSoon(context);
   }
 
-  /** Handles comparison messages that have arrived in a session. */
   onPosted({ parts }: ComparisonMessage, peer: PeerId, context: InputContext): void {
     for (const part of parts) {
       this.queue.push({ part, peer });

@@ -50,7 +50,6 @@ export class RunList {
     return isInRuns(this.#block(this.#indexOf(number)), number);
   }
 
-  /** Adds the numbers from `first` to `last`. */
   add(first: number, last: number): void {
     const index = this.#indexOf(first);
     const block = this.#block(index);

@@ -146,7 +146,6 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
   readonly wire: TenantWire<HeartbeatMessage> = WIRE;
   deadline: Instant = NEVER;
   private round = 0;
-  /** This node's heartbeat. */
   private heartbeat: number;
   private readonly rows = new Map<string, HeartbeatRow>();
   private readonly clock = new AwakeClock();

@@ -35,7 +35,6 @@ export class SuspectMatrix {
     this.#keepMs = keepMs;
   }
 
-  /** Sets the current suspects of `by`. */
   set(by: string, stamp: number, suspects: ReadonlySet<string>, now: Instant): void {
     const known = this.rows.get(by);
     if (known !== undefined && isSame(known.suspects, suspects)) return;
@@ -75,7 +74,6 @@ export class SuspectMatrix {
     return true;
   }
 
-  /** Removes the suspicions that `by` has. */
   removeVoter(by: string): void {
     this.rows.delete(by);
   }

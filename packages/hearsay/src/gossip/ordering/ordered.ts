@@ -278,7 +278,6 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     }
   }
 
-  /** Skips the first gap. */
   #skip(origin: string, buffer: OriginBuffer): void {
     let first = Infinity;
     for (const number of buffer.held.keys()) first = Math.min(first, number);

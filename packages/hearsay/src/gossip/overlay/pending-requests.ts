@@ -63,7 +63,6 @@ export class PendingRequests {
     return this.backedOff.includes(peer) || this.waiting.some((one) => one.peer === peer);
   }
 
-  /** Whether a request with this priority is pending. */
   hasPriority(priority: number): boolean {
     return this.waiting.some((one) => one.priority === priority);
   }

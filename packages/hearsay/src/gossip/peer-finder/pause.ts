@@ -18,7 +18,6 @@ export type Phase = "searching" | "joined" | "closing";
 const BURST_MS = 25;
 
 export class Pause {
-  /** The round that has ended. */
   readonly round: Round;
   readonly since: Instant;
   readonly #deadlines: Record<Phase, number>;

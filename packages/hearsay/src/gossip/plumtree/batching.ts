@@ -105,7 +105,6 @@ function announcementOf(message: Gossip | Batch, isLate: boolean): Range {
   return { origin, epoch, number, hops, tree, isLate, askAfterMs, more, isLarge };
 }
 
-/** Whether `next` continues `range`. */
 function follows(range: Range, next: Range): boolean {
   return (
     range.number + range.more + 1 === next.number &&

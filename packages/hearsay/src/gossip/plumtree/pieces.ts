@@ -27,7 +27,6 @@ export class Pieces {
     this.maxPayloadBytes = maxPayloadBytes;
   }
 
-  /** Whether the peer has begun to send this publication. */
   hasBegun(peer: PeerId, { origin, epoch, number }: PublicationId): boolean {
     const id = this.byPeer.get(peer)?.id;
     return id?.number === number && id.origin === origin && id.epoch === epoch;

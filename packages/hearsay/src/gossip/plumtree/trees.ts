@@ -76,7 +76,6 @@ export class Trees {
     return this.byName.values();
   }
 
-  /** The tree that a publication travels on. */
   of({ origin, tree }: { readonly origin: string; readonly tree: string }): Tree {
     return this.get(tree === "" ? origin : tree);
   }

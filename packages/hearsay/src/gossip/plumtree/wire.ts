@@ -89,7 +89,6 @@ export interface Gossip extends Message, Publication, Stamped {
   readonly ageMs: number | undefined;
 }
 
-/** The name of a tree's owner. */
 const TREE: Field<string> = text(MAX_NAME_BYTES);
 
 /** The fields that `gossipBody` encodes. */

@@ -198,7 +198,6 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     }
   }
 
-  /** Handles a peer's request for a link. */
   #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.view.has(peer);
     if (isNew && this.view.size >= this.#capacity()) {
@@ -318,7 +317,6 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     effects.unlink(peer);
   }
 
-  /** Handles the loss of a link, or of the peer itself. */
   #lose(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     const asked = this.requests.end(peer);
     if (asked) this.#backOff(peer, now);

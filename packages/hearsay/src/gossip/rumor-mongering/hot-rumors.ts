@@ -170,7 +170,6 @@ export class HotRumors {
     return { ...counted, ageMs: ageSince(later(learntAt, -rumor.ageMs), now) };
   }
 
-  /** Stops spreading a rumor. */
   remove(hot: HotRumor): void {
     this.rumors = this.rumors.filter((one) => one !== hot);
     this.only = undefined;

@@ -15,7 +15,6 @@ import type { Work } from "../../runtime/calls/work.ts";
 export interface LibraryHook {
   /** Whether the component serves the program's requests. */
   readonly isAdapter?: boolean;
-  /** Called when the node begins to drain. */
   drain?(): void;
   /**
    * Whether exiting without running this hook would lose work that the node does not know about.

@@ -78,7 +78,6 @@ export interface NodeRequestsDependencies extends Omit<
   command(command: RequestsCommand): void;
 }
 
-/** A request with checked arguments. */
 interface PreparedRequest {
   readonly command: { -readonly [Field in keyof RequestCommand]: RequestCommand[Field] };
   readonly signal: AbortSignalLike | undefined;

@@ -37,7 +37,6 @@ import type { Effects, Partners } from "./partners.ts";
 import { GREETING, REQUESTS_CHANNEL } from "./wire.ts";
 import type { PresenceMessage, RequestMessage } from "./wire.ts";
 
-/** Whether a member has a handler. */
 type HandlerPresence = "unknown" | "present" | "absent";
 
 /** What this node knows about one handler of one member. */

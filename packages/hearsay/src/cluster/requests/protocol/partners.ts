@@ -137,7 +137,6 @@ export class Partners {
     effects.notify({ type: "requestsDrained" } satisfies RequestsEvent);
   }
 
-  /** Called when the peer is a member again. */
   onReturned(peer: PeerId): void {
     const partner = this.partners.get(peer);
     if (partner !== undefined) partner.departure = "none";

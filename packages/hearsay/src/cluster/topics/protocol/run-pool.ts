@@ -39,7 +39,6 @@ export class BatchPool {
     return kept;
   }
 
-  /** Frees the payloads of a batch. */
   release(batch: KeptBatch): void {
     this.pages.release(batch);
   }

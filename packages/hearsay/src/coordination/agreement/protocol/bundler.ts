@@ -34,7 +34,6 @@ export class Bundler {
     }
   }
 
-  /** Sends an entry of a ring's outbox. */
   send(ring: RingState, peer: PeerId, entry: RingState["outbox"][number], effects: Effects): void {
     const { to, message, mayWait } = entry;
     const isPart = message.type === "heartbeat" || message.type === "accepted";

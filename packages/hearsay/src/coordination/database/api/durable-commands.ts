@@ -21,7 +21,6 @@ import type { CoordinationHost } from "../../agreement/api/coordination-host.ts"
 type DurableNode = Pick<CoordinationHost, "running" | "need">;
 
 export interface DurableDependencies {
-  /** The node, if it has a database. */
   readonly durableNode: DurableNode | undefined;
   readonly soon?: Clock["soon"];
   readonly host: NodeMapHost;

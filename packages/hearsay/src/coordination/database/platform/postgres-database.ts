@@ -45,7 +45,6 @@ interface Run extends Waiter<PostgresRow[]> {
   /** The outcome of creating the objects that the statement found missing. */
   creation: { readonly error?: unknown } | undefined;
   isFinished: boolean;
-  /** Cancels the latest attempt. */
   cancel: (() => void) | undefined;
   timer: NodeJS.Timeout | undefined;
 }

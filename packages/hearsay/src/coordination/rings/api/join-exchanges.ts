@@ -31,7 +31,6 @@ export class JoinExchanges {
     this.#rings = rings;
   }
 
-  /** Called when the node has joined a cluster. */
   joined(): void {
     this.#contacted.clear();
     this.#isNewUntil = later(this.#rings.clock.now(), CONVERGENCE_MS);

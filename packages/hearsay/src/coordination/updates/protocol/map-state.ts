@@ -21,7 +21,6 @@ interface Batch {
   readonly id: number;
   readonly tenure: string;
   readonly calls: Decision[];
-  /** The keys that the batch writes. */
   readonly keys: ReadonlySet<string>;
 }
 

@@ -122,7 +122,6 @@ export class EpochState {
     return false;
   }
 
-  /** Deletes the selected row. */
   delete(node: number): void {
     this.#table.delete(node, this.#row);
   }

@@ -88,7 +88,6 @@ export interface EpochRecord {
   /** The peers that have reported that they do not take part in the aggregate. */
   absent: Set<PeerId> | undefined;
   beganAt: Instant;
-  /** The epoch that the node is waiting for. */
   waitsFor: number;
   /**
    * Whether the epoch wakes other nodes. Such an epoch has no result, because some nodes join it
@@ -101,7 +100,6 @@ export interface EpochRecord {
   unanswered: readonly Unanswered[];
   /** The latest report of a distant epoch, and its sender. */
   claim: { readonly epoch: number; readonly from: PeerId } | undefined;
-  /** The number of exchanges in the previous epoch. */
   exchangesBefore: number;
   /** The result of the last finished epoch. `settledFrom` is the start time of that epoch. */
   settled: AggregateResult | undefined;

@@ -91,7 +91,6 @@ export class Candidates {
       .map(([address]) => address);
   }
 
-  /** Forgets the addresses of members. */
   removeMembers(members: readonly KnownMember[]): void {
     for (const { address } of members) this.#outcomes.delete(address);
     this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#inFlight.has(one));

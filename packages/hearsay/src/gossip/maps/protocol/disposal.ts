@@ -75,7 +75,6 @@ export class Disposal {
     return expires <= this.droppedMs;
   }
 
-  /** Called when a tombstone is added to the map. */
   added(row: Row<unknown>): void {
     const at = row.isDisposable === true ? dueAt(row) : undefined;
     if (at === undefined) return;
@@ -83,7 +82,6 @@ export class Disposal {
     else (this.#rows ??= new Deadlines()).set(row, at as Instant);
   }
 
-  /** Called when a row is removed from the map, or replaced. */
   removed(row: Row<unknown>): void {
     if (this.#packed) this.#slots?.set(this.#packed.changedSlot, undefined);
     else this.#rows?.delete(row);

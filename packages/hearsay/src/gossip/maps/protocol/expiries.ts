@@ -40,7 +40,6 @@ export abstract class Expiries {
   /** The time at which the next value is due, as `dueAt` computes it. */
   abstract get next(): number;
 
-  /** Called when a row is added to the map. */
   added(row: Row<unknown>): void {
     const { order, expires, arrived } = row;
     const hasValue = this.hasValue(row);

@@ -253,7 +253,6 @@ export class SnapshotLoading {
     loaded.ownChanges += store.changes() - changes;
   }
 
-  /** Takes the rows of one step. */
   #nextRows(loaded: Loaded): readonly Row<unknown>[] {
     const { pages, isStepped } = loaded;
     const isPartial = isLarge(loaded);

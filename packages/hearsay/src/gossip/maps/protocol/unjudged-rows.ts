@@ -41,7 +41,6 @@ export class UnjudgedRows {
     if (ms > map.seenWrites.highest(TOMBSTONES)) map.pin(TOMBSTONES, ms);
   }
 
-  /** Called when the record has dropped writes. */
   forgotWrites(): void {
     this.#parts.map.pin(WRITERS, this.#latestMs);
   }

@@ -174,7 +174,6 @@ export class OwnState {
     effects.notify<StateDefended>({ type: "stateDefended", generation });
   }
 
-  /** Whether a generation and its version are plausible. */
   isCredible({ generation, version }: StateDigest): boolean {
     return generation <= MAX_GENERATION && version <= LARGEST_VERSION;
   }

@@ -35,7 +35,6 @@ const BURST_GAP_MS = 2;
 const ROUNDS = 4;
 
 interface OwnQuery {
-  /** The id of the command. */
   readonly id: number;
   readonly message: Query;
   readonly deadline: Instant;

@@ -243,7 +243,6 @@ export class Queries {
     for (const relay of sampler.sample(relayFactor, peer, rng)) effects.send(relay, message);
   }
 
-  /** Relays an answer for another member. */
   passOn({ to, answer }: Relayed, effects: Effects): void {
     const { address, peers } = this.#options;
     const target = formatAddress(to.address.ip, to.address.port);

@@ -77,7 +77,6 @@ export interface HealerEffects {
   drop(reason: string): void;
 }
 
-/** A scheduled second exchange. */
 interface SecondExchange {
   readonly at: Instant;
   readonly address: Address;
@@ -123,7 +122,6 @@ export class Healer {
     this.#schedule(now, rng);
   }
 
-  /** Stops contacting members. */
   stop(): void {
     this.next = NEVER;
     this.secondExchanges.length = 0;

@@ -44,7 +44,6 @@ export class StateOrder {
     return this.members.slice(this.ends[1]);
   }
 
-  /** Adds an alive member. */
   add(member: Member): void {
     member.index = this.members.length;
     this.members.push(member);

@@ -463,7 +463,6 @@ export class Topic<T = unknown, Input = any> {
     if (this.#withoutOnMissed > 0) this.#reportTrouble(origin, count, cause);
   }
 
-  /** Reports the messages that one handler has missed. */
   #reportSkipped(origin: string, count: number, onMissed: SubscribeOptions["onMissed"]): void {
     if (this.#ended !== undefined) return;
     this.#lost += count;

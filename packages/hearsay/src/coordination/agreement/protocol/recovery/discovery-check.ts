@@ -114,7 +114,6 @@ export function isBlockedWithExactList({ ring, cluster }: CandidateFacts): boole
   return isWaiting && cluster.instances.latest?.isExact === true;
 }
 
-/** Whether the election has an answer from this member's address. */
 function hasAnswerFromAddress(
   { cluster }: CandidateFacts,
   { answers }: Election,
