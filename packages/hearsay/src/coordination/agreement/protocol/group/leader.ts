@@ -1,6 +1,9 @@
 /**
- * The leader of a ring. It publishes one change at a time, and commits the change when a quorum has
- * accepted it. Requests that arrive meanwhile are batched into the next change.
+ * The leader of a ring.
+ *
+ * Invariant: the leader commits only a state of its own term, which it has accepted itself, and
+ * which a quorum has accepted (under an arbiter, all listed voters). It publishes the next change
+ * only after that commit, and batches the requests that arrive meanwhile.
  * @module
  */
 import { assertNever, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
