@@ -25,20 +25,20 @@ const versions = (isAll: boolean, ...all: RowVersion[]) =>
   ({ type: "versions", versions: all, isAll }) as const;
 const want = (...members: string[]) => ({ type: "want", members }) as const;
 const wants = (node: ScriptedDirectory) =>
-  node.posts("want").map(({ to, members, at }) => `${members.join("")} from ${to} at ${at}`);
-const echoed = (node: ScriptedDirectory) => node.posts("echo")[0]?.versions;
+  node.sent("want").map(({ to, members, at }) => `${members.join("")} from ${to} at ${at}`);
+const echoed = (node: ScriptedDirectory) => node.sent("echo")[0]?.versions;
 const isSettled = (node: ScriptedDirectory, name = "news") => node.machine.isSettled("topic", name);
 
 describe("a node's own names", () => {
   test("cost nothing until a tenant uses the directory", () => {
-    const node = start("ab").down("b").tell({ type: "zonesChanged" });
+    const node = start("ab").down("b").fromDirectory({ type: "zonesChanged" });
     expect([node.effects, node.machine.deadline, isSettled(node)]).toEqual([[], NEVER, false]);
   });
 
   test("begin with a look at the zones, and with a check of the neighbours", () => {
     const node = start("a", { self: "near" }).wake();
     expect([node.signals, node.machine.zone]).toEqual([[{ type: "zonesChanged" }], "near"]);
-    expect(node.ack("a").run(250).posts("check")).toMatchObject([{ to: "a", at: 250 }]);
+    expect(node.ack("a").run(250).sent("check")).toMatchObject([{ to: "a", at: 250 }]);
   });
 
   test("go to all members in a survey, and settle with the last acknowledgement", () => {
@@ -46,7 +46,7 @@ describe("a node's own names", () => {
     const { run } = node.changes!;
     expect(Math.floor(run / 2 ** 20)).toBe(EPOCH);
     expect(node.changes).toMatchObject({ member: "self", base: 0, version: run + 1, ...NEWS });
-    expect(node.posts("changes").map(({ to }) => to)).toEqual(expect.arrayContaining(["a", "b"]));
+    expect(node.sent("changes").map(({ to }) => to)).toEqual(expect.arrayContaining(["a", "b"]));
     expect(node.effects.filter(({ type }) => type === "signal")).toMatchObject([
       { signal: { type: "introduce", name: "self" } },
       { signal: { type: "introduce", name: "self" } },
@@ -64,7 +64,7 @@ describe("a node's own names", () => {
     expect(isSettled(node, "x")).toBe(false);
     expect(node.ack("a").signals).toEqual([{ type: "settled", isFirst: false }]);
     const changes = { base: version, version: version + 2, keys: ["tx"], closed: ["tnews"] };
-    expect(node.effects).toMatchObject([{ message: { changes } }]);
+    expect(node.effects).toMatchObject([{ type: "signalDirectory" }, { message: { changes } }]);
   });
 
   test("follow a survey without keys if the tree has relays", () => {
@@ -72,7 +72,7 @@ describe("a node's own names", () => {
     const { run } = node.changes!;
     expect(node.changes).toMatchObject({ base: 0, version: run, keys: [] });
     expect(node.ack("a").changes).toMatchObject({ base: run, version: run + 1, ...NEWS });
-    expect(node.effects[0]).toMatchObject({ signal: { type: "introduce" } });
+    expect(node.effects[1]).toMatchObject({ signal: { type: "introduce" } });
     expect([isSettled(node), isSettled(node.ack("a"))]).toEqual([false, true]);
   });
 
@@ -111,14 +111,14 @@ describe("a node's own names", () => {
 
   test("do not wait for a member that is gone, or whose session has ended", () => {
     expect(start("a").declare("news").down("a").signals).toEqual(SETTLED);
-    expect(start("a").declare("news").session("a", "sessionDown").signals).toEqual(SETTLED);
+    expect(start("a").declare("news").sessionDown("a").signals).toEqual(SETTLED);
   });
 
   test("reach a silent member only while its send queue is not full", () => {
     const node = start("a").wake().run(750);
-    expect(node.declare("x").posts("changes")).toMatchObject([{ id: 0 }]);
-    expect(node.session("a", "sessionFull").declare("y").changes).toBeUndefined();
-    expect(start("a").session("a", "sessionFull").wake().changes).toBeDefined();
+    expect(node.declare("x").sent("changes")).toMatchObject([{ id: 0 }]);
+    expect(node.session("sessionFull", "a").declare("y").changes).toBeUndefined();
+    expect(start("a").session("sessionFull", "a").wake().changes).toBeDefined();
   });
 });
 
@@ -135,7 +135,7 @@ describe("a multicast whose acknowledgement names rows", () => {
     expect(isSettled(node.receive("c", rows(row("b", FIRST))))).toBe(false);
     expect(isSettled(node.receive("c", rows(row("b"))))).toBe(true);
     expect(wants(node.run(9000))).toEqual([]);
-    expect(node.posts("versions")).toEqual([]);
+    expect(node.sent("versions")).toEqual([]);
   });
 
   test("does not wait for rows that the node has, or for strangers", () => {
@@ -147,7 +147,7 @@ describe("a multicast whose acknowledgement names rows", () => {
     ["multicasts it", (node) => node.multicastOf("a")],
     ["is gone", (node) => node.down("a")],
     ["answers without it", (node) => node.receive("a", rows())],
-    ["loses its session", (node) => node.session("a", "sessionDown")],
+    ["loses its session", (node) => node.sessionDown("a")],
   ])("waits for the owner of a row until it %s", ([, end]) => {
     const node = waiting("a").run(9000);
     expect(wants(node)).toEqual([]);
@@ -158,12 +158,12 @@ describe("a multicast whose acknowledgement names rows", () => {
   });
 
   test("asks an owner again that has restarted", () => {
-    const node = waiting("a").session("a", "sessionDown", "replaced");
+    const node = waiting("a").sessionDown("a", "replaced");
     expect([wants(node.run(9000)), isSettled(node)]).toEqual([["a from a at 250"], false]);
   });
 
   test("asks the owner after a second if the source is silent, or soon if it is gone", () => {
-    const source = waiting("a", "b").posts("want")[0]!.to;
+    const source = waiting("a", "b").sent("want")[0]!.to;
     const other = source === "a" ? "b" : "a";
     expect(wants(waiting("a", "b").run(9000))).toEqual([`${other} from ${other} at 1000`]);
     const node = waiting("a", "b").down(source);
@@ -180,7 +180,7 @@ describe("a multicast whose acknowledgement names rows", () => {
     const queued = waiting("a", "b").line({ silentSince: 700 });
     expect(wants(queued.run(2000))).toEqual([expect.stringMatching(/ at 1700$/u)]);
     const node = waiting("a", "b");
-    const source = node.posts("want")[0]!.to;
+    const source = node.sent("want")[0]!.to;
     node.run(900).receive(source, { ...rows(), isLast: false });
     expect(wants(node.run(2000))).toEqual([expect.stringMatching(/ at 1900$/u)]);
   });
@@ -193,7 +193,7 @@ describe("a multicast whose acknowledgement names rows", () => {
   test("asks one owner at a time for all remaining rows", () => {
     const node = waiting("a", "b", "c").run(1000);
     expect(wants(node)).toEqual([expect.stringMatching(/^\w\w from \w at 1000$/u)]);
-    const { to, members } = node.posts("want")[0]!;
+    const { to, members } = node.sent("want")[0]!;
     const last = members.find((member) => member !== to);
     expect(wants(node.receive(to, rows()).run(250))).toEqual([`${last} from ${last} at 1250`]);
   });
@@ -219,7 +219,7 @@ describe("another member's multicast", () => {
       { ...change, kind: "flood", names: ["all"] },
       { ...change, kind: "durable", names: ["log"] },
     ]);
-    expect(node.posts("echo")).toMatchObject([{ to: "a", id: 7 }]);
+    expect(node.sent("echo")).toMatchObject([{ to: "a", id: 7 }]);
     expect(node.subscribers("news")).toEqual(["b", "a"]);
     const closed = ["tnews", "sdb", "tunknown"];
     node.multicastOf("a", { base: FIRST + 1, version: FIRST + 2, keys: ["tx"], closed });
@@ -243,7 +243,7 @@ describe("another member's multicast", () => {
       node
         .receive("a", rows(row("self")))
         .run(250)
-        .posts("versions"),
+        .sent("versions"),
     ).toEqual([]);
   });
 
@@ -309,10 +309,7 @@ describe("another member's multicast", () => {
     const changes = { ...row("a"), base: FIRST, closed: [] };
     const node = start("ab", { a: "far" });
     node.receive("a", { type: "changes", id: 7, reach: WHOLE_RING, changes });
-    expect([node.posts("changes"), echoed(node)]).toMatchObject([
-      [{ to: "b", changes }],
-      undefined,
-    ]);
+    expect([node.sent("changes"), echoed(node)]).toMatchObject([[{ to: "b", changes }], undefined]);
     expect(echoed(node.ack("b", versionOf("b")))).toEqual([versionOf("b")]);
   });
 
@@ -328,11 +325,11 @@ describe("another member's multicast", () => {
     expect(echoed(node)).toEqual([]);
     expect([echoed(node.multicastOf("x", NEWS)), node.signals]).toEqual([undefined, []]);
     node.multicastOf("y", NEWS);
-    expect(node.up("x").posts("echo")).toMatchObject([{ to: "x" }]);
+    expect(node.up("x").sent("echo")).toMatchObject([{ to: "x" }]);
     expect(node.signals).toMatchObject([{ names: ["news"], isOpen: true }]);
     expect(node.subscribers("news")).toEqual(["x"]);
-    expect(node.run(9000).posts("echo")).toMatchObject([{ to: "y", at: 2000 }]);
-    expect(node.up("y").posts("echo")).toEqual([]);
+    expect(node.run(9000).sent("echo")).toMatchObject([{ to: "y", at: 2000 }]);
+    expect(node.up("y").sent("echo")).toEqual([]);
   });
 });
 
@@ -379,24 +376,24 @@ describe("the row of a member", () => {
     expect([node.subscribers("news"), node.machine.hasOthers]).toEqual([[], false]);
     expect(node.down("a").signals).toEqual([]);
     expect(node.up("a").run(70_000).subscribers("news")).toEqual(["a"]);
-    expect(node.receive("a", want("a")).posts("rows")).toMatchObject([rows(row("a"))]);
+    expect(node.receive("a", want("a")).sent("rows")).toMatchObject([rows(row("a"))]);
   });
 
   test("that is absent is removed after a minute", () => {
     const node = start("abc").multicastOf("a", NEWS).multicastOf("b").multicastOf("c").down("a");
-    const kept = () => node.receive("x", want("a", "y")).posts("rows")[0]!.rows.length;
+    const kept = () => node.receive("x", want("a", "y")).sent("rows")[0]!.rows.length;
     node.multicastOf("y").run(59_999).down("b");
     expect([kept(), (node.run(1).down("c"), kept())]).toEqual([2, 0]);
-    expect(node.run(65_000).receive("x", want("b")).posts("rows")).toMatchObject([rows()]);
+    expect(node.run(65_000).receive("x", want("b")).sent("rows")).toMatchObject([rows()]);
   });
 
   test("follows it to a new address, and ends when it has no directory any more", () => {
-    const node = start("a").multicastOf("a", NEWS).up("a", 2);
-    const peer = node.peer("a", 2);
+    const node = start("a").multicastOf("a", NEWS).up("a'");
+    const peer = node.peer("a'");
     expect(node.signals).toMatchObject([{ isOpen: false, hasFailed: false }, { peer }]);
     expect(node.machine.membersWith("topic", "news")).toEqual([peer]);
     node.peers.setChannels(peer, NO_CHANNELS);
-    expect(node.signal({ type: "channelsLearnt", peer }).subscribers("news")).toEqual([]);
+    expect(node.signal("channelsLearnt", "a'").subscribers("news")).toEqual([]);
     expect(node.machine.member("a")).toBeUndefined();
   });
 
@@ -431,7 +428,7 @@ describe("the row of a member", () => {
     node.zones.m0 = "far";
     expect(node.run(10_000).signals).toEqual([{ type: "zonesChanged" }]);
     expect([tree().length, node.machine.zoneOf(node.peer("m0"))]).toEqual([13, "far"]);
-    expect(node.wake().posts("changes")).toHaveLength(13);
+    expect(node.wake().sent("changes")).toHaveLength(13);
     node.zones.self = "near";
     expect(node.run(5000).signals).toContainEqual({ type: "zonesChanged" });
     expect(node.machine.zone).toBe("near");
@@ -455,20 +452,20 @@ describe("the row of a member", () => {
 describe("repair", () => {
   test("checks each new neighbour after 250 ms, and then one every 5 s in turn", () => {
     const node = start("ab").multicastOf("a").run(100).up("c");
-    expect(node.run(150).posts("check")).toMatchObject([{ at: 250 }, { at: 250 }, { at: 250 }]);
-    expect(node.down("a").up("a").run(250).posts("check")).toMatchObject([{ to: "a", at: 500 }]);
-    const checks = node.run(15_000).posts("check");
+    expect(node.run(150).sent("check")).toMatchObject([{ at: 250 }, { at: 250 }, { at: 250 }]);
+    expect(node.down("a").up("a").run(250).sent("check")).toMatchObject([{ to: "a", at: 500 }]);
+    const checks = node.run(15_000).sent("check");
     expect(checks.map(({ to }) => to).toSorted()).toEqual(["a", "b", "c"]);
     expect(checks.map(({ at }) => at - checks[0]!.at)).toEqual([0, 5000, 10_000]);
   });
 
   test("checks a member that joins, and one that replaces a lost gateway", () => {
     const node = start("a", { b: "far", c: "far" }).multicastOf("a").run(250);
-    const checks = node.up("b").up("c").run(250).posts("check");
+    const checks = node.up("b").up("c").run(250).sent("check");
     expect(checks).toMatchObject([{ at: 500 }]);
     const gateway = checks[0]!.to;
     const next = { to: gateway === "b" ? "c" : "b", at: 750 };
-    expect(node.down(gateway).run(250).posts("check")).toMatchObject([next]);
+    expect(node.down(gateway).run(250).sent("check")).toMatchObject([next]);
   });
 
   test("sends all versions if the sums over the live members and the node differ", () => {
@@ -479,22 +476,22 @@ describe("repair", () => {
     const sum = (versionHash(all[0]!) + versionHash(all[1]!)) >>> 0;
     expect(node.receive("a", { type: "check", sum }).effects).toEqual([]);
     node.receive("a", { type: "check", sum: sum + 1 });
-    expect(node.posts("versions")).toMatchObject([versions(true, ...all)]);
-    expect(node.run(250).posts("check")).toMatchObject([{ sum }]);
+    expect(node.sent("versions")).toMatchObject([versions(true, ...all)]);
+    expect(node.run(250).sent("check")).toMatchObject([{ sum }]);
   });
 
   test("leaves out a node without a row", () => {
     const node = start("a").receive("a", { type: "check", sum: 0 });
     expect(node.effects).toEqual([]);
     node.receive("a", { type: "check", sum: 1 });
-    expect(node.posts("versions")).toMatchObject([versions(true)]);
+    expect(node.sent("versions")).toMatchObject([versions(true)]);
   });
 
   test("answers a complete list with the versions that are newer here", () => {
     const node = start("abc").multicastOf("a").multicastOf("b").multicastOf("c");
     node.receive("a", versions(true, versionOf("a"), versionOf("b", FIRST)));
     const newer = versions(false, versionOf("b"), versionOf("c"));
-    expect(node.posts("versions")).toMatchObject([newer]);
+    expect(node.sent("versions")).toMatchObject([newer]);
     expect(node.receive("a", versions(false)).effects).toEqual([]);
     expect(node.receive("a", versions(true, versionOf("a"), ...newer.versions)).effects).toEqual(
       [],
@@ -536,15 +533,15 @@ describe("repair", () => {
       .run(1000)
       .receive("b", rows(row("a"), row("b")));
     const message = { ...versions(false, versionOf("a")), at: 1250 };
-    expect(node.run(1000).posts("versions")).toMatchObject([message, message]);
-    expect(node.up("c").run(1000).posts("versions")).toEqual([]);
+    expect(node.run(1000).sent("versions")).toMatchObject([message, message]);
+    expect(node.up("c").run(1000).sent("versions")).toEqual([]);
   });
 
   test("serves each known row once, and begins a new message at 8,192 keys", () => {
     const keys = Array.from({ length: 8191 }, (_, i) => `t${i}`);
     const node = start("abc").declare("news").multicastOf("a", { keys });
     node.multicastOf("b", NEWS).multicastOf("c", NEWS);
-    const posts = node.receive("c", want("a", "x", "a", "self", "b", "c")).posts("rows");
+    const posts = node.receive("c", want("a", "x", "a", "self", "b", "c")).sent("rows");
     expect(posts.map((post) => [post.rows.map(({ member }) => member), post.isLast])).toEqual([
       [["a", "self"], false],
       [["b", "c"], true],
@@ -555,10 +552,10 @@ describe("repair", () => {
   test.for(["sessionFree", "sessionDown"] as const)(
     "serves a full peer nothing until %s",
     (end) => {
-      const node = start("a").multicastOf("a", NEWS).session("a", "sessionFull");
-      expect(node.receive("a", want("a")).posts("rows")).toMatchObject([rows()]);
-      node.session("a", end).receive("a", want("a"));
-      expect(node.posts("rows")).toMatchObject([rows(row("a"))]);
+      const node = start("a").multicastOf("a", NEWS).session("sessionFull", "a");
+      expect(node.receive("a", want("a")).sent("rows")).toMatchObject([rows()]);
+      node.session(end, "a").receive("a", want("a"));
+      expect(node.sent("rows")).toMatchObject([rows(row("a"))]);
     },
   );
 });
@@ -567,19 +564,19 @@ describe("the rate of frames", () => {
   /** A node that has just sent a burst of 51 frames. */
   function exhausted(): ScriptedDirectory {
     const node = start("");
-    for (let i = 0; i < 51; i++) expect(node.receive("a", want()).posts("rows")).toHaveLength(1);
+    for (let i = 0; i < 51; i++) expect(node.receive("a", want()).sent("rows")).toHaveLength(1);
     return node;
   }
 
   test("is one in 4 ms after a burst, and the messages for one peer share a frame", () => {
     const node = exhausted().receive("a", want()).receive("b", want()).receive("a", want());
     expect(node.input({ type: "timeout" }).effects).toEqual([]);
-    expect(node.run(4).posts("rows")).toMatchObject([..."aab"].map((to) => ({ to, at: 4 })));
-    expect(node.receive("a", want()).run(100).posts("rows")).toMatchObject([{ at: 12 }]);
+    expect(node.run(4).sent("rows")).toMatchObject([..."aab"].map((to) => ({ to, at: 4 })));
+    expect(node.receive("a", want()).run(100).sent("rows")).toMatchObject([{ at: 12 }]);
   });
 
   test("holds no messages for a session that has ended, or for a forgotten peer", () => {
-    const node = exhausted().receive("a", want()).session("a", "sessionDown");
+    const node = exhausted().receive("a", want()).sessionDown("a");
     const peer = node.peers.intern("x", "10.0.0.2:1" as Address);
     const from = node.peers.addressOf(peer);
     node.input({ type: "message", message: want(), peer, from, carrier: "link", isPosted: true });

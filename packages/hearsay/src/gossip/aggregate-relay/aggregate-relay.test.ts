@@ -1,15 +1,8 @@
 /** The aggregate relay of one node. The test plays the application and the peers. */
 import { describe, expect, test } from "vitest";
-import { PeerTable } from "../../core/composition/index.ts";
-import { encode, NEVER, NO_PEER, RecordedEffects } from "../../core/kernel/index.ts";
-import type {
-  Address,
-  Instant,
-  Message,
-  Rng,
-  TenantEffect,
-  TenantInput,
-} from "../../core/kernel/index.ts";
+import { entryOf, Scripted } from "../../core/composition/test/scripted.ts";
+import { encode, NEVER, NO_CHANNELS, NO_PEER, RecordedEffects } from "../../core/kernel/index.ts";
+import type { Instant, Message, Rng, TenantInput } from "../../core/kernel/index.ts";
 import { MAX_AGGREGATES, resolveAveragingConfig } from "../aggregation/protocol/index.ts";
 import type { AveragingCommand } from "../aggregation/protocol/index.ts";
 import type { Exchange } from "../aggregation/protocol/wire.ts";
@@ -24,28 +17,22 @@ const EPOCH_MS = CONFIG.cycles * CONFIG.intervalMs;
 /** A first cycle begins after 2 ms, and a referral is always preferred to the view. */
 const RNG: Rng = { below: (bound) => 1 % bound, unit: () => 0.5, fork: () => RNG };
 
-const entry = (name: string) => ({ name, address: `10.0.0.${name.charCodeAt(0)}:7946` as Address });
-
 /** Its peers are named by letters, and its usual aggregate is `load`. */
-class Relay {
-  readonly peers = new PeerTable();
-  readonly machine: AggregateRelay;
-  now = 0 as Instant;
-  #effects: TenantEffect<AggregateMessage>[] = [];
+class Relay extends Scripted<AggregateRelay> {
+  override rng = RNG;
+  protected override channels = NO_CHANNELS;
+  protected override carrier = "datagram" as const;
 
   constructor(neighbours = "a", name = "me") {
+    super();
     const view = new View(20, this.peers);
-    for (const neighbour of neighbours) view.add(this.#peer(neighbour));
+    for (const neighbour of neighbours) view.add(this.peer(neighbour));
     this.machine = new AggregateRelay({
-      self: entry(name),
+      self: entryOf(name),
       peers: this.peers,
       view,
       config: CONFIG,
     });
-  }
-
-  command(command: AveragingCommand): this {
-    return this.#handle({ type: "command", command });
   }
 
   open(aggregate = "load", onDemand = false): this {
@@ -61,84 +48,25 @@ class Relay {
     return this.command({ type: "withdraw", aggregate });
   }
 
-  receive(
-    name: string,
-    message: AggregateMessage,
-    carrier: "datagram" | "link" = "datagram",
-  ): this {
-    return this.#handle({
-      type: "message",
-      message,
-      from: entry(name).address,
-      peer: this.#peer(name),
-      carrier,
-    });
-  }
-
   wake(aggregate = "load"): this {
     return this.receive("a", { type: "wake", aggregate });
   }
 
-  run(ms: number): this {
-    const end = (this.now + ms) as Instant;
-    for (let steps = 0; this.machine.deadline <= end; steps++) {
-      if (steps > 1000) throw new Error("the deadline does not advance");
-      this.now = this.machine.deadline;
-      this.#handle({ type: "timeout" });
-    }
-    this.now = end;
-    return this;
-  }
-
-  /** The messages of this type since `clear`. */
-  sent<T extends AggregateMessage["type"]>(type: T) {
-    return this.#effects.flatMap((effect) =>
-      effect.type === "send" && effect.message.type === type
-        ? [
-            { ...effect.message, to: this.peers.nameOf(effect.peer) } as AggregateMessage & {
-              type: T;
-              to: string;
-            },
-          ]
-        : [],
-    );
-  }
-
   receivers(type: AggregateMessage["type"]): string {
-    return this.sent(type)
+    return this.log
+      .sent(type)
       .map(({ to }) => to)
       .join("");
   }
 
-  events(type: AggregateRelayEvent["event"]["type"]) {
-    return this.#effects
-      .flatMap((effect) =>
-        effect.type === "notify" && effect.event.type === "aggregateRelay"
-          ? [(effect.event as AggregateRelayEvent).event]
-          : [],
-      )
-      .filter((event) => event.type === type);
-  }
-
-  clear(): this {
-    this.#effects = [];
-    return this;
-  }
-
-  #peer(name: string) {
-    return this.peers.intern(name, entry(name).address);
-  }
-
-  #handle(input: TenantInput<AggregateMessage, AveragingCommand>): this {
-    const effects = new RecordedEffects<AggregateMessage>();
-    this.machine.handle(input, this.now, RNG, effects);
-    this.#effects.push(...effects.take());
-    return this;
+  reports(type: AggregateRelayEvent["event"]["type"]) {
+    const events = this.log.eventsOf("aggregateRelay") as AggregateRelayEvent[];
+    return events.map(({ event }) => event).filter((event) => event.type === type);
   }
 }
 
 /** The first request of another node, whose value is 10. */
-const request = (): Exchange => new Relay().open().run(2).sent("exchange")[0]!;
+const request = (): Exchange => new Relay().open().run(2).log.sent("exchange")[0]!;
 
 describe("waking", () => {
   test("a node that has heard of no aggregate sets no timer", () => {
@@ -150,7 +78,7 @@ describe("waking", () => {
       .open()
       .open()
       .command({ type: "want", aggregate: "load" });
-    expect(node.sent("wake").map(({ aggregate }) => aggregate)).toEqual(Array(8).fill("load"));
+    expect(node.log.sent("wake").map(({ aggregate }) => aggregate)).toEqual(Array(8).fill("load"));
     expect(new Relay().open().receivers("wake")).toBe("a");
   });
 
@@ -158,7 +86,7 @@ describe("waking", () => {
     const node = new Relay().open("load", true);
     expect([node.receivers("wake"), node.machine.deadline]).toEqual(["", NEVER]);
     expect(node.command({ type: "want", aggregate: "load" }).receivers("wake")).toBe("a");
-    expect(node.run(2).sent("exchange")).toMatchObject([{ mean: 10, weight: 1 }]);
+    expect(node.run(2).log.sent("exchange")).toMatchObject([{ mean: 10, weight: 1 }]);
   });
 
   test("a wake is forwarded once, and not to its sender", () => {
@@ -167,19 +95,19 @@ describe("waking", () => {
 
   test("a woken node takes part without a value, falls asleep, and can be woken again", () => {
     const node = new Relay("ab").wake();
-    expect(node.run(2).sent("exchange")).toMatchObject([{ aggregate: "load", weight: 0 }]);
+    expect(node.run(2).log.sent("exchange")).toMatchObject([{ aggregate: "load", weight: 0 }]);
     expect(node.run(4 * EPOCH_MS).machine.deadline).toBe(NEVER);
     expect(node.clear().wake().receivers("wake")).toBe("b");
   });
 
   test("a wake does not erase the application's value", () => {
-    expect(new Relay().open("load", true).wake().run(2).sent("exchange")).toMatchObject([
+    expect(new Relay().open("load", true).wake().run(2).log.sent("exchange")).toMatchObject([
       { mean: 10 },
     ]);
   });
 
   test("a node that has missed the wake takes part from the first request", () => {
-    expect(new Relay().receive("b", request()).sent("change")).toMatchObject([
+    expect(new Relay().receive("b", request()).log.sent("change")).toMatchObject([
       { to: "b", mean: -5, weight: -0.5 },
     ]);
   });
@@ -188,24 +116,24 @@ describe("waking", () => {
 describe("the application", () => {
   test("is asked for values, and gets results from the second epoch on", () => {
     const node = new Relay("").open().run(EPOCH_MS + 2);
-    expect(node.events("valueWanted")).toContainEqual({ type: "valueWanted", aggregate: "load" });
-    expect(node.events("aggregated")).toEqual([]);
-    expect(node.run(5 * EPOCH_MS).events("aggregated")).toMatchObject(
+    expect(node.reports("valueWanted")).toContainEqual({ type: "valueWanted", aggregate: "load" });
+    expect(node.reports("aggregated")).toEqual([]);
+    expect(node.run(5 * EPOCH_MS).reports("aggregated")).toMatchObject(
       Array.from({ length: 5 }, () => ({ result: { mean: 10 } })),
     );
   });
 
   test("shares its value with a partner that answers", () => {
     const node = new Relay().open().run(2);
-    const [change] = new Relay().receive("b", node.sent("exchange")[0]!).sent("change");
+    const [change] = new Relay().receive("b", node.log.sent("exchange")[0]!).log.sent("change");
     node.clear().receive("a", change!).run(CONFIG.intervalMs);
-    expect(node.sent("exchange")).toMatchObject([{ mean: 5, weight: 0.5 }]);
+    expect(node.log.sent("exchange")).toMatchObject([{ mean: 5, weight: 0.5 }]);
   });
 
   test("can close an aggregate in the middle of an epoch, which keeps its share until the end", () => {
     const node = new Relay("").open().run(100).close();
     node.receive("b", { ...request(), mean: 4, square: 16, least: 4, most: 4 });
-    expect(node.sent("change")).toMatchObject([{ mean: 3, weight: 0 }]);
+    expect(node.log.sent("change")).toMatchObject([{ mean: 3, weight: 0 }]);
   });
 
   test("adds no value to the later epochs of a closed aggregate, which then sleeps", () => {
@@ -215,7 +143,7 @@ describe("the application", () => {
       .close()
       .run(4 * EPOCH_MS);
     expect(node.machine.deadline).toBe(NEVER);
-    expect(node.clear().wake().run(2).sent("exchange")).toMatchObject([{ weight: 0 }]);
+    expect(node.clear().wake().run(2).log.sent("exchange")).toMatchObject([{ weight: 0 }]);
   });
 });
 
@@ -223,16 +151,16 @@ describe("referrals", () => {
   test("each requester is referred to the previous one, and the first to itself", () => {
     const node = new Relay();
     for (const name of "xyz") node.receive(name, request());
-    expect(node.sent("referral")).toMatchObject([
-      { to: "x", peer: entry("x") },
-      { to: "y", peer: entry("x") },
-      { to: "z", peer: entry("y") },
+    expect(node.log.sent("referral")).toMatchObject([
+      { to: "x", peer: entryOf("x") },
+      { to: "y", peer: entryOf("x") },
+      { to: "z", peer: entryOf("y") },
     ]);
   });
 
   test("an answer gets no referral, and opens no aggregate", () => {
     const node = new Relay().receive("a", { ...request(), type: "change" });
-    expect([node.sent("referral"), node.machine.averaging.aggregates]).toEqual([[], []]);
+    expect([node.log.sent("referral"), node.machine.averaging.aggregates]).toEqual([[], []]);
   });
 
   test.for([
@@ -241,15 +169,16 @@ describe("referrals", () => {
     ["me", "datagram", "a"],
   ] as const)("after referrals to %s in a %s, the partner is %s", ([name, carrier, partner]) => {
     const node = new Relay();
-    for (let i = 0; i < 3; i++) node.receive("a", { type: "referral", peer: entry(name) }, carrier);
+    for (let i = 0; i < 3; i++)
+      node.receive("a", { type: "referral", peer: entryOf(name) }, carrier);
     node.open().run(2);
     expect([node.receivers("wake"), node.receivers("exchange")]).toEqual(["a", partner]);
   });
 });
 
 describe("partners without UDP", () => {
-  const answer = { type: "referral", peer: entry("r") } as const;
-  const walk = (origin: string, hops: number) => ({ ...answer, peer: entry(origin), hops });
+  const answer = { type: "referral", peer: entryOf("r") } as const;
+  const walk = (origin: string, hops: number) => ({ ...answer, peer: entryOf(origin), hops });
 
   /** Walks have ended at these nodes. With `RNG`, the node always chooses the second partner. */
   function withPartners(ends = ""): Relay {
@@ -261,11 +190,11 @@ describe("partners without UDP", () => {
   /** The walks that start while the node gets an answer on a link twice a second. */
   function walksIn(node: Relay, seconds: number): number {
     for (let i = 0; i < 2 * seconds; i++) node.receive("a", answer, "link").run(500);
-    return node.sent("referral").length;
+    return node.log.sent("referral").length;
   }
 
   test("an answer on a link starts a walk", () => {
-    expect(withPartners().receive("a", answer, "link").sent("referral")).toEqual([
+    expect(withPartners().receive("a", answer, "link").log.sent("referral")).toEqual([
       { ...walk("me", 32), to: "a" },
     ]);
   });
@@ -282,7 +211,7 @@ describe("partners without UDP", () => {
 
   test("any node forwards a walk, also to its partners, and the last node answers the origin", () => {
     const after = (node: Relay, hops: number) =>
-      node.receive("b", walk("o", hops), "link").sent("referral");
+      node.receive("b", walk("o", hops), "link").log.sent("referral");
     expect(after(new Relay(), 2)).toEqual([{ ...walk("o", 1), to: "a" }]);
     expect(after(withPartners("wx"), 9)).toEqual([{ ...walk("o", 8), to: "x" }]);
     expect(after(new Relay(), 1)).toEqual([{ ...walk("o", 0), to: "o" }]);
@@ -295,7 +224,7 @@ describe("partners without UDP", () => {
   });
 
   test("a walk does not end at its origin", () => {
-    expect(withPartners().receive("b", walk("me", 1), "link").sent("referral")).toEqual([
+    expect(withPartners().receive("b", walk("me", 1), "link").log.sent("referral")).toEqual([
       { ...walk("me", 1), to: "a" },
     ]);
   });
@@ -322,7 +251,7 @@ describe("a node with 64 aggregates", () => {
   function full() {
     const node = new Relay("ab").open("own", true);
     for (let i = 1; i < MAX_AGGREGATES; i++) node.wake(`${i}`);
-    expect(node.events("aggregateSkipped")).toEqual([]);
+    expect(node.reports("aggregateSkipped")).toEqual([]);
     const names = [...node.machine.averaging.aggregates, "load"];
     const missing = () => names.filter((name) => !node.machine.averaging.aggregates.includes(name));
     return { node: node.clear(), missing };
@@ -336,13 +265,15 @@ describe("a node with 64 aggregates", () => {
 
   test("reports the wake of another aggregate, and does not forward it", () => {
     const { node, missing } = full();
-    expect(node.wake("1").wake().events("aggregateSkipped")).toMatchObject([{ aggregate: "load" }]);
-    expect([missing(), node.sent("wake")]).toEqual([["load"], []]);
+    expect(node.wake("1").wake().reports("aggregateSkipped")).toMatchObject([
+      { aggregate: "load" },
+    ]);
+    expect([missing(), node.log.sent("wake")]).toEqual([["load"], []]);
   });
 
   test("answers a request for another aggregate only with a referral", () => {
     const node = full().node.receive("b", request());
-    expect([node.receivers("referral"), node.sent("absent"), node.sent("change")]).toEqual([
+    expect([node.receivers("referral"), node.log.sent("absent"), node.log.sent("change")]).toEqual([
       "b",
       [],
       [],
@@ -351,14 +282,14 @@ describe("a node with 64 aggregates", () => {
 
   test("silently replaces an aggregate that is closed and asleep", () => {
     const { node, missing } = full();
-    expect(node.close("own").wake().events("aggregateSkipped")).toEqual([]);
+    expect(node.close("own").wake().reports("aggregateSkipped")).toEqual([]);
     expect([missing(), node.receivers("wake")]).toEqual([["own"], "b"]);
   });
 
   test("gives up the newest aggregate of others for the application's, and reports that", () => {
     const { node, missing } = full();
     node.command({ type: "want", aggregate: "63" });
-    expect(node.open().events("aggregateSkipped")).toMatchObject([{ aggregate: "63" }]);
+    expect(node.open().reports("aggregateSkipped")).toMatchObject([{ aggregate: "63" }]);
     expect(missing()).toEqual(["63"]);
   });
 
@@ -369,7 +300,7 @@ describe("a node with 64 aggregates", () => {
         .run(4 * EPOCH_MS)
         .wake("63")
         .open()
-        .events("aggregateSkipped"),
+        .reports("aggregateSkipped"),
     ).toEqual([]);
     expect(missing()).toEqual(["62"]);
   });
@@ -397,7 +328,7 @@ describe("on the wire", () => {
     const forwarded = b.handle({
       type: "message",
       message: datagram!.second!,
-      from: entry("a").address,
+      from: entryOf("a").address,
       peer: NO_PEER,
       carrier: "datagram",
     });
@@ -414,8 +345,8 @@ describe("on the wire", () => {
 
   test.for<[AggregateMessage, number]>([
     [{ type: "wake", aggregate: "x".repeat(64) }, 0x30],
-    [{ type: "referral", peer: entry("a") }, 0x31],
-    [{ type: "referral", peer: entry("a"), hops: 0 }, 0x31],
+    [{ type: "referral", peer: entryOf("a") }, 0x31],
+    [{ type: "referral", peer: entryOf("a"), hops: 0 }, 0x31],
   ])("message %# keeps its prefix, and is decoded", ([message, kind]) => {
     const codec = new Relay().machine.wire.messages.find(({ type }) => type === message.type)!;
     const bytes = encode(codec, message);

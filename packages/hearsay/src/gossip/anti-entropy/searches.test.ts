@@ -5,8 +5,8 @@ import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import { peers, ScriptedSearch } from "./test/scripted-search.ts";
 
 const searching = (replicas: number[], members = replicas) =>
-  new ScriptedSearch(replicas, members).begin().skip();
-const nextTry = (node: ScriptedSearch) => node.skip().run(node.machine.deadline - node.now);
+  new ScriptedSearch(replicas, members).begin().clear();
+const nextTry = (node: ScriptedSearch) => node.clear().run(node.machine.deadline - node.now);
 const askedIn = (lines: string[]) => lines.map((line) => Number(line.split(" ")[1]));
 
 describe("the phases", () => {
@@ -44,7 +44,7 @@ describe("the phases", () => {
   });
 
   test("a requester that has closed the store or left gets no further response", () => {
-    const node = searching([1, 2], [1, 2, 3]).askedBy(1).askedBy(2).askedBy(3).skip();
+    const node = searching([1, 2], [1, 2, 3]).askedBy(1).askedBy(2).askedBy(3).clear();
     expect(node.closes(1).down(3, "left").copied().take()).toEqual(["tell 2 complete"]);
   });
 });
@@ -101,7 +101,7 @@ describe("the requests of a root", () => {
 
   test("a response in a session starts another comparison, in that session", () => {
     const node = searching([1, 2]).answer(1, "complete").answer(2, "complete", 0, "", true);
-    expect(node.take("compare")).toEqual(["compare 1", "compare 2 in session"]);
+    expect(node.take(/^compare/)).toEqual(["compare 1", "compare 2 in session"]);
   });
 
   test("a relayed peer, and a peer that asks in a session, get their messages in a session", () => {
@@ -114,12 +114,12 @@ describe("the requests of a root", () => {
 
   test("a replica that was complete is awaited, although it has earlier denied having contents", () => {
     const node = nextTry(searching([1, 2]).answer(1, "searching")).answer(1, "complete");
-    expect(node.skip().answer(2, "closed").take()).toEqual([]);
+    expect(node.clear().answer(2, "closed").take()).toEqual([]);
   });
 
   test("the members that a search waits for are reported in the 60th try", () => {
     const node = searching([1], [1, 2]).answer(1, "closed");
-    const reports = peers(70).flatMap((i) => (nextTry(node).take("waits")[0] ? [i + 1] : []));
+    const reports = peers(70).flatMap((i) => (nextTry(node).take(/^waits/)[0] ? [i + 1] : []));
     expect(reports).toEqual([60]);
   });
 });
@@ -242,7 +242,7 @@ describe("the replica that goes first", () => {
 
   test("reports its own gap rather than the root's", () => {
     const node = new ScriptedSearch([1]).begin({ isUnread: true });
-    expect(node.askedBy(1, { isChosen: true, gap: "lost" }).take("end")).toEqual(["end unread"]);
+    expect(node.askedBy(1, { isChosen: true, gap: "lost" }).take(/^end/)).toEqual(["end unread"]);
   });
 });
 
@@ -325,7 +325,7 @@ describe("the report", () => {
     const reports: string[] = [];
     while (node.isSearching) {
       for (const peer of node.run(200).members) node.answer(peer, "closed");
-      reports.push(...node.take("end"));
+      reports.push(...node.take(/^end/));
     }
     expect(reports).toEqual([report]);
   });
@@ -344,7 +344,7 @@ describe("the report", () => {
 
   test("the death of an empty member is no loss, although its latest request is unanswered", () => {
     const node = nextTry(searching([], [1]).answer(1, "opening"));
-    expect(node.down(1, "failed").run(0).take("end")).toEqual(["end"]);
+    expect(node.down(1, "failed").run(0).take(/^end/)).toEqual(["end"]);
   });
 
   test.for([
@@ -367,36 +367,36 @@ describe("the report", () => {
 
   test("a complete copy dispels a suspected loss", () => {
     const node = searching([1, 2]).down(2, "failed").answer(1, "complete");
-    expect(node.copied().take("end")).toEqual([]);
+    expect(node.copied().take(/^end/)).toEqual([]);
   });
 
   test("a node shares the gap of its source if it has waited for the snapshot of any member", () => {
     const node = searching([1, 2]).answer(2, "opening", 1).answer(2, "closed");
-    expect(node.answer(1, "complete", 0, "unreached").copied().take("end")).toEqual([
+    expect(node.answer(1, "complete", 0, "unreached").copied().take(/^end/)).toEqual([
       "end unreached",
     ]);
   });
 
   test("a node that suspects a loss shares the gap of its source", () => {
     const node = searching([1, 2]).down(2, "failed").answer(1, "complete", 0, "lost");
-    expect(node.copied().take("end")).toEqual(["end lost"]);
+    expect(node.copied().take(/^end/)).toEqual(["end lost"]);
   });
 
   test("the death of a member that has closed the store without a response is no loss", () => {
     const node = searching([1, 2]).closes(2).down(2, "failed");
-    expect(nextTry(node).answer(1, "closed").take("end")).toEqual(["end"]);
+    expect(nextTry(node).answer(1, "closed").take(/^end/)).toEqual(["end"]);
   });
 
   test("the lost rows are counted against the largest complete replica", () => {
     const node = searching([1, 2]).set({ rows: 2 }).answer(1, "complete", 9);
     node.answer(2, "complete", 4).down(1, "left").down(2, "left");
-    expect(node.run(0).take("end")).toEqual(["end lost 7"]);
+    expect(node.run(0).take(/^end/)).toEqual(["end lost 7"]);
   });
 
   test("a searching node passes on only the gap of an unread snapshot", () => {
     const toldWith = (options: object) => new ScriptedSearch([1]).begin(options).askedBy(1);
-    expect(toldWith({ isUnread: true }).take("tell")).toEqual(["tell 1 searching unread"]);
-    expect(toldWith({ hasUnreached: true }).take("tell")).toEqual(["tell 1 searching"]);
+    expect(toldWith({ isUnread: true }).take(/^tell/)).toEqual(["tell 1 searching unread"]);
+    expect(toldWith({ hasUnreached: true }).take(/^tell/)).toEqual(["tell 1 searching"]);
   });
 });
 
@@ -410,7 +410,7 @@ describe("a spare that a closing replica hands over", () => {
 
   test("searches for itself if the hand-over breaks off", () => {
     const node = new ScriptedSearch([1]).set({ isSpare: true, isOffered: true }).begin().run(3000);
-    expect(node.set({ isOffered: false }).run(1000).take("ask")).toContain("ask 1");
+    expect(node.set({ isOffered: false }).run(1000).take(/^ask/)).toContain("ask 1");
   });
 });
 
@@ -419,7 +419,7 @@ test("an empty spare reports a loss if its source fails, but not if the source c
     new ScriptedSearch([1], [1, 2]).set({ isSpare: true }).begin().answer(1, "complete", 2);
   const closed = copying().closes(1).run(200).answer(1, "closed").answer(2, "closed");
   const failed = copying().down(1, "failed").run(200).answer(2, "closed");
-  expect([closed.take("end"), failed.take("end")]).toEqual([["end"], ["end lost 2"]]);
+  expect([closed.take(/^end/), failed.take(/^end/)]).toEqual([["end"], ["end lost 2"]]);
 });
 
 describe("with hundreds of searches", () => {
@@ -430,12 +430,12 @@ describe("with hundreds of searches", () => {
     for (const store of stores) node.machine.opened(store);
     for (const store of stores) node.machine.begin(store, node.context, {});
     const answer = { type: "syncResponse", state: "complete", rows: 1, gap: "" } as const;
-    node.skip();
+    node.clear();
     for (const store of stores.slice(0, 5000 / answerEveryMs)) {
       node.machine.onSyncResponse({ ...answer, store }, 1 as PeerId, true, node.context);
       node.run(answerEveryMs);
     }
-    return node.take("ask").length;
+    return node.take(/^ask/).length;
   }
 
   test("no request is repeated to a replica that works through its backlog", () => {
@@ -449,15 +449,15 @@ describe("with hundreds of searches", () => {
 
 describe("a slow line", () => {
   test("a comparison gets three round trips before the next attempt", () => {
-    const node = searching([1]).run(500).answer(1, "complete").skip();
+    const node = searching([1]).run(500).answer(1, "complete").clear();
     expect(node.run(1499).take()).toEqual([]);
-    expect(node.run(1).take("ask")).toHaveLength(1);
+    expect(node.run(1).take(/^ask/)).toHaveLength(1);
   });
 
   test("while data queues, a search compares in a session, and repeats nothing for a minute", () => {
     const node = searching([1]).set({ isQueueing: true });
-    expect(node.answer(1, "complete").take("compare")).toEqual(["compare 1 in session"]);
+    expect(node.answer(1, "complete").take(/^compare/)).toEqual(["compare 1 in session"]);
     expect(node.run(59_000).take()).toEqual([]);
-    expect(node.run(1000).take("ask")).toEqual(["ask 1"]);
+    expect(node.run(1000).take(/^ask/)).toEqual(["ask 1"]);
   });
 });

@@ -2,22 +2,9 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { PeerTable } from "../../core/composition/index.ts";
-import {
-  channelBit,
-  DecodeError,
-  NO_PEER,
-  parseAddress,
-  RecordedEffects,
-  Sfc32,
-} from "../../core/kernel/index.ts";
-import type {
-  ChannelSet,
-  Instant,
-  NodeSignal,
-  PeerId,
-  TenantInput,
-} from "../../core/kernel/index.ts";
+import { Scripted } from "../../core/composition/test/scripted.ts";
+import { channelBit, DecodeError } from "../../core/kernel/index.ts";
+import type { PeerId } from "../../core/kernel/index.ts";
 import { writePlain } from "../../core/recording/index.ts";
 import type { DetectionOptions } from "./config.ts";
 import type { JudgementEvent } from "./events.ts";
@@ -27,79 +14,44 @@ import type { Heartbeat, HeartbeatMessage } from "./wire.ts";
 
 const EPOCH = 1_700_000_000;
 
-class Bench {
-  readonly peers = new PeerTable();
-  readonly machine: HeartbeatDetection;
+class Bench extends Scripted<HeartbeatDetection> {
   readonly ids: PeerId[];
-  readonly #effects = new RecordedEffects<HeartbeatMessage>();
-  readonly #rng = new Sfc32(1);
-  now = 0 as Instant;
+  protected override channels = channelBit(HEARTBEAT_CHANNEL);
+  protected override carrier = "datagram" as const;
 
   constructor(members: readonly string[], config: DetectionOptions = {}, epoch = EPOCH) {
-    this.ids = members.map((name, i) => {
-      const peer = this.peers.intern(name, parseAddress(`10.0.0.${i + 2}:7946`));
-      this.peers.setChannels(peer, channelBit(HEARTBEAT_CHANNEL));
-      return peer;
+    super();
+    this.ids = members.map((name) => this.peer(name));
+    const sampler = this.viewOf(() => members);
+    this.machine = new HeartbeatDetection({
+      name: "self",
+      epoch,
+      peers: this.peers,
+      sampler,
+      config,
     });
-    const sampler = {
-      size: this.ids.length,
-      sample: (count: number) => this.ids.slice(0, count),
-    };
-    const { peers } = this;
-    this.machine = new HeartbeatDetection({ name: "self", epoch, peers, sampler, config });
-    this.put({ type: "start", channels: 0 as ChannelSet });
-    for (const peer of this.ids) this.signal({ type: "peerUp", peer });
+    this.start().up(...members);
   }
 
-  put(input: TenantInput<HeartbeatMessage>) {
-    this.machine.handle(input, this.now, this.#rng, this.#effects);
-    this.peers.sweep();
-    return this.#effects.take();
-  }
-
-  signal(signal: NodeSignal) {
-    return this.put({ type: "signal", signal });
-  }
-
-  hears(message: HeartbeatMessage, peer = this.ids[0] ?? NO_PEER) {
-    const from = parseAddress("10.0.0.2:7946");
-    return this.put({ type: "message", message, from, peer, carrier: "datagram" });
-  }
-
-  heartbeats(...entries: (readonly [name: string, heartbeat: number])[]) {
+  heartbeats(...entries: (readonly [name: string, heartbeat: number])[]): this {
     const list = entries.map(([name, heartbeat]): Heartbeat => ({ name, heartbeat }));
-    return this.hears({ type: "heartbeats", entries: list });
+    return this.receive("a", { type: "heartbeats", entries: list });
   }
 
-  /** Lets the deadlines up to an instant come, each in time. */
-  runTo(ms: number) {
-    const all = [];
-    while (this.machine.deadline <= ms) {
-      this.now = this.machine.deadline;
-      all.push(...this.put({ type: "timeout" }));
-    }
-    this.now = ms as Instant;
-    return all;
+  get told(): string[] {
+    const judgements = this.eventsOf("judgement") as JudgementEvent[];
+    return judgements.map(({ state, name }) => `${state} ${name}`);
   }
 
-  drops(effects: ReturnType<Bench["put"]>): string[] {
-    return effects.flatMap((effect) => (effect.type === "drop" ? [effect.reason] : []));
-  }
-
-  told(effects: ReturnType<Bench["put"]>): string[] {
-    return effects.flatMap((effect) => {
-      if (effect.type !== "notify" || effect.event.type !== "judgement") return [];
-      const { state, name } = effect.event as JudgementEvent;
-      return [`${state} ${name}`];
-    });
+  protected override finishStep(): void {
+    this.peers.sweep();
   }
 }
 
 test("the first word of a table is our own heartbeat, one more in each round", () => {
   const bench = new Bench(["a"]);
   bench.heartbeats(["a", EPOCH + 3]);
-  const sent = bench.runTo(3000).flatMap((effect) => (effect.type === "send" ? [effect] : []));
-  expect(sent.map(({ message }) => message)).toEqual(
+  expect(bench.runUntil(3000).messages).toEqual(
     [1, 2, 3].map((round) => ({
       type: "heartbeats",
       entries: [
@@ -112,15 +64,14 @@ test("the first word of a table is our own heartbeat, one more in each round", (
 
 test("a node whose clock is behind the beginning of time begins with none", () => {
   const bench = new Bench(["a"], {}, -3600);
-  const sent = bench.runTo(1000).find((effect) => effect.type === "send");
+  const sent = bench.runUntil(1000).effectsOf("send")[0];
   expect(sent).toMatchObject({ message: { entries: [{ name: "self", heartbeat: 1 }] } });
 });
 
 test("each judgement is one event", () => {
   const bench = new Bench(["a"], { detector: "gems", intervalMs: 1000, failMs: 5000 });
   bench.heartbeats(["a", EPOCH + 1]);
-  const effects = [...bench.runTo(20_000), ...bench.heartbeats(["a", EPOCH + 9])];
-  const events = effects.flatMap((effect) => (effect.type === "notify" ? [effect.event] : []));
+  const { events } = bench.step(() => bench.runUntil(20_000).heartbeats(["a", EPOCH + 9]));
   const facts = { detector: "gems", name: "a" };
   expect(events).toMatchObject([
     { type: "judgement", state: "suspected", ...facts, reason: { type: "silent" } },
@@ -131,14 +82,13 @@ test("each judgement is one event", () => {
 test("a silent member has failed after T_fail, is told of no more, and is restored by a newer heartbeat", () => {
   const bench = new Bench(["a", "b"], { detector: "heartbeat", failMs: 5000 });
   bench.heartbeats(["a", EPOCH], ["b", EPOCH]);
-  bench.runTo(4000);
+  bench.runUntil(4000);
   bench.heartbeats(["b", EPOCH + 4]);
-  const effects = bench.runTo(6500);
-  expect(bench.told(effects)).toEqual(["failed a"]);
-  const last = effects.findLast((effect) => effect.type === "send");
+  expect(bench.runUntil(6500).told).toEqual(["failed a"]);
+  const last = bench.messages.at(-1);
   expect(JSON.stringify(last)).not.toContain('"a"');
-  expect(bench.told(bench.heartbeats(["a", EPOCH]))).toEqual([]);
-  expect(bench.told(bench.heartbeats(["a", EPOCH + 6]))).toEqual(["alive a"]);
+  expect(bench.heartbeats(["a", EPOCH]).told).toEqual([]);
+  expect(bench.heartbeats(["a", EPOCH + 6]).told).toEqual(["alive a"]);
   expect(bench.machine.judgement("a", bench.now)).toMatchObject({ state: "alive", silentMs: 0 });
 });
 
@@ -146,17 +96,17 @@ test("heartbeats of unknown peers, of nobody's and far ahead of all are counted 
   const bench = new Bench(["a"]);
   bench.heartbeats(["a", EPOCH]);
   const before = bench.machine.save();
-  expect(bench.drops(bench.heartbeats(["nobody", EPOCH]))).toEqual(["unknownMember"]);
-  expect(bench.drops(bench.heartbeats(["a", LARGEST_HEARTBEAT]))).toEqual(["farAhead"]);
+  expect(bench.heartbeats(["nobody", EPOCH]).drops).toEqual(["unknownMember"]);
+  expect(bench.heartbeats(["a", LARGEST_HEARTBEAT]).drops).toEqual(["farAhead"]);
   const entries = [{ name: "a", heartbeat: EPOCH + 9 }];
-  expect(bench.drops(bench.hears({ type: "heartbeats", entries }, NO_PEER))).toEqual(["stranger"]);
+  expect(bench.receive(undefined, { type: "heartbeats", entries }).drops).toEqual(["stranger"]);
   expect(bench.machine.save()).toEqual(before);
 });
 
 test("who is said to be further than it is goes beyond it", () => {
   const bench = new Bench(["a"]);
   bench.heartbeats(["self", EPOCH + 1000]);
-  const sent = bench.runTo(1000).find((effect) => effect.type === "send");
+  const sent = bench.runUntil(1000).effectsOf("send")[0];
   expect(sent).toMatchObject({
     message: { entries: [{ name: "self", heartbeat: EPOCH + 1001 }] },
   });
@@ -165,10 +115,10 @@ test("who is said to be further than it is goes beyond it", () => {
 test("who begins anew behind its earlier life is told how far it was, and nobody else is", () => {
   const bench = new Bench(["a", "b"]);
   bench.heartbeats(["a", EPOCH + 50], ["b", EPOCH + 50]);
-  expect(bench.heartbeats(["a", EPOCH + 10])).toMatchObject([
+  expect(bench.heartbeats(["a", EPOCH + 10]).effects).toMatchObject([
     { type: "send", message: { entries: [{ name: "a", heartbeat: EPOCH + 50 }] } },
   ]);
-  expect(bench.heartbeats(["b", EPOCH + 10])).toEqual([]);
+  expect(bench.heartbeats(["b", EPOCH + 10]).effects).toEqual([]);
 });
 
 test.each([0, EPOCH])(
@@ -176,12 +126,12 @@ test.each([0, EPOCH])(
   (epoch) => {
     const bench = new Bench(["a"], { intervalMs: 10 }, epoch);
     const [low, high] = [5, 100 * EPOCH];
-    expect(bench.drops(bench.heartbeats(["a", low]))).toEqual([]);
+    expect(bench.heartbeats(["a", low]).drops).toEqual([]);
     // It was started again, with the right time; and an earlier run of this node had the high one,
     // too.
-    expect(bench.drops(bench.heartbeats(["a", high], ["self", high]))).toEqual([]);
+    expect(bench.heartbeats(["a", high], ["self", high]).drops).toEqual([]);
     expect(bench.machine.judgement("a", bench.now)).toMatchObject({ heartbeat: high });
-    const sent = bench.runTo(10).find((effect) => effect.type === "send");
+    const sent = bench.runUntil(10).effectsOf("send")[0];
     expect(sent).toMatchObject({ message: { entries: [{ heartbeat: high + 1 }, {}] } });
   },
 );
@@ -192,9 +142,7 @@ test("a table larger than a packet goes in several, and of too many others go in
   bench.heartbeats(...names.map((name) => [name, EPOCH] as const));
   const reported = new Set<string>();
   for (let round = 1; round <= 5; round++) {
-    const sent = bench.runTo(1000 * round).flatMap((effect) => {
-      return effect.type === "send" ? [effect.message] : [];
-    });
+    const sent = bench.runUntil(1000 * round).messages;
     expect(sent).toHaveLength(2);
     for (const message of sent) {
       const type = HEARTBEAT_MESSAGES.find((one) => one.type === message.type)!;
@@ -209,14 +157,13 @@ test("a table larger than a packet goes in several, and of too many others go in
 
 test("who has left is forgotten at once, who failed when T_cleanup is over, and nobody holds their peers", () => {
   const bench = new Bench(["a", "b"], { detector: "heartbeat", failMs: 5000 });
-  const [a, b] = bench.ids as [PeerId, PeerId];
   bench.heartbeats(["a", EPOCH], ["b", EPOCH]);
-  bench.signal({ type: "peerDown", peer: a, reason: "left" });
-  bench.signal({ type: "peerDown", peer: b, reason: "failed" });
+  bench.down("a", "left");
+  bench.down("b", "failed");
   expect(bench.machine.judgements(bench.now).map(({ name }) => name)).toEqual(["b"]);
-  expect(bench.told(bench.runTo(9000))).toEqual(["failed b"]);
+  expect(bench.runUntil(9000).told).toEqual(["failed b"]);
   expect(bench.machine.judgement("b", bench.now)?.state).toBe("failed");
-  bench.runTo(13_000);
+  bench.runUntil(13_000);
   expect(bench.machine.judgements(bench.now)).toEqual([]);
   for (const peer of bench.ids) bench.peers.release(peer);
   bench.peers.sweep();
@@ -225,11 +172,11 @@ test("who has left is forgotten at once, who failed when T_cleanup is over, and 
 
 test("members that do not speak heartbeats are not watched", () => {
   const bench = new Bench([]);
-  const peer = bench.peers.intern("old", parseAddress("10.0.0.9:7946"));
-  bench.signal({ type: "peerUp", peer });
+  const peer = bench.peer("old");
+  bench.signal("peerUp", "old");
   expect(bench.machine.judgements(bench.now)).toEqual([]);
   bench.peers.setChannels(peer, channelBit(HEARTBEAT_CHANNEL));
-  bench.signal({ type: "channelsLearnt", peer });
+  bench.signal("channelsLearnt", "old");
   expect(bench.machine.judgements(bench.now)).toHaveLength(1);
 });
 
@@ -243,11 +190,11 @@ test("gems: suspicions need every voter, and the word of one is not enough", () 
     rows: [],
     decided: ["c"],
   };
-  expect(bench.told(bench.hears(decision))).toEqual([]);
+  expect(bench.receive("a", decision).told).toEqual([]);
   const keep = (): void =>
     void bench.heartbeats(["a", EPOCH + bench.now], ["b", EPOCH + bench.now]);
   for (let ms = 1000; ms <= 5000; ms += 1000) {
-    bench.runTo(ms);
+    bench.runUntil(ms);
     keep();
   }
   expect(bench.machine.judgement("c", bench.now)?.state).toBe("suspected");
@@ -257,11 +204,11 @@ test("gems: suspicions need every voter, and the word of one is not enough", () 
     rows: [{ by, stamp, bits: Uint8Array.of(bits) }],
     decided: [],
   });
-  expect(bench.told(bench.hears(row("a", 1)))).toEqual([]);
-  expect(bench.told(bench.hears(row("a", 0, EPOCH + 1)))).toEqual([]);
-  expect(bench.told(bench.hears(row("b", 1)))).toEqual([]);
-  expect(bench.told(bench.hears(row("a", 1)))).toEqual([]);
-  expect(bench.told(bench.hears(row("a", 1, EPOCH + 2)))).toEqual(["failed c"]);
+  expect(bench.receive("a", row("a", 1)).told).toEqual([]);
+  expect(bench.receive("a", row("a", 0, EPOCH + 1)).told).toEqual([]);
+  expect(bench.receive("a", row("b", 1)).told).toEqual([]);
+  expect(bench.receive("a", row("a", 1)).told).toEqual([]);
+  expect(bench.receive("a", row("a", 1, EPOCH + 2)).told).toEqual(["failed c"]);
 });
 
 const anyName = fc.constantFrom("self", "a", "b", "nobody", "");
@@ -293,10 +240,10 @@ test("whatever peers say, nothing throws, and nothing is kept of those who are n
       (detector, transcript) => {
         const bench = new Bench(["a", "b"], { detector });
         for (const [message, ms] of transcript) {
-          bench.runTo(bench.now + ms);
-          bench.hears(message);
+          bench.runUntil(bench.now + ms);
+          bench.receive("a", message);
         }
-        bench.runTo(bench.now + 60_000);
+        bench.runUntil(bench.now + 60_000);
         const kept = writePlain(bench.machine.save());
         expect(kept).not.toContain("nobody");
         expect(kept.length).toBeLessThan(4000 + 100 * transcript.length);

@@ -3,19 +3,12 @@
  * `h` is this node's zone, `e` and `w` are other zones, and a peer with `n` has no zone.
  */
 import { describe, expect, test } from "vitest";
-import { PeerTable } from "../../core/composition/index.ts";
-import { encode, HASHER, NO_PEER, RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
-import type {
-  Address,
-  ChannelSet,
-  Instant,
-  PeerId,
-  Rng,
-  TenantInput,
-} from "../../core/kernel/index.ts";
+import type { Effect } from "../../core/composition/test/outputs.ts";
+import { recoded, Scripted, withMeanDelays } from "../../core/composition/test/scripted.ts";
+import { HASHER, NO_CHANNELS, NO_PEER } from "../../core/kernel/index.ts";
+import type { Address } from "../../core/kernel/index.ts";
 import type { HyParViewConfig } from "./config.ts";
 import { HyParView } from "./hyparview.ts";
-import type { HyParViewCommand } from "./hyparview.ts";
 import { HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
 import type { HyParViewMessage } from "./wire.ts";
 import { ZoneBias } from "./zone-bias.ts";
@@ -30,21 +23,12 @@ function entry(name: string) {
   return { name, address, zone: name.startsWith("n") ? undefined : hash(name[0]!) };
 }
 
-function overWire(message: HyParViewMessage): HyParViewMessage {
-  const codec = HYPARVIEW_MESSAGES.find(({ type }) => type === message.type)!;
-  const bytes = encode(codec, message);
-  return codec.decode(bytes, codec.prefix.length, bytes.length);
-}
-
 /** Is named `h0`, and has its rounds at 1000 ms, 3000 ms, and so on. Its dials succeed at once. */
-class ZonedNode {
-  readonly machine: HyParView;
-  now = 0 as Instant;
+class ZonedNode extends Scripted<HyParView> {
   /** What a peer does about a request. By default, it refuses. */
   onRequest = (name: string, _priority: number): unknown => this.answer(name, "refused");
-  readonly #peers = new PeerTable();
-  readonly #rng: Rng;
-  #sent: (HyParViewMessage & { to: string; at: number })[] = [];
+  protected override channels = NO_CHANNELS;
+  protected override recodes = true;
 
   constructor(
     neighbours: string,
@@ -54,35 +38,25 @@ class ZonedNode {
       ...config
     }: Partial<HyParViewConfig & { seed: number; rejoinMs: number }> = {},
   ) {
-    const random = new Sfc32(seed);
-    this.#rng = { below: (bound) => random.below(bound), unit: () => 0.5, fork: () => this.#rng };
+    super();
+    this.rng = withMeanDelays(seed);
     this.machine = new HyParView({
       self: { name: "h0", address: entry("h0").address },
-      peers: this.#peers,
+      peers: this.peers,
       config: { shuffleIntervalMs: 0, ...config },
       rejoinMs,
       bias: (views) => new ZoneBias("h", views),
     });
-    this.handle({ type: "start", channels: 0 as ChannelSet });
+    this.start();
     for (const name of split(neighbours)) this.join(name);
   }
 
   get passive(): string[] {
-    return this.machine.passive.members.map((peer) => this.#peers.nameOf(peer));
+    return this.machine.passive.members.map((peer) => this.peers.nameOf(peer));
   }
 
   isLocal(name: string): boolean {
     return this.machine.isInZone(entry(name).address);
-  }
-
-  receive(name: string, message: HyParViewMessage, peer = this.#peer(name)): this {
-    return this.handle({
-      type: "message",
-      message: overWire(message),
-      from: entry(name).address,
-      peer,
-      carrier: "link",
-    });
   }
 
   join(name: string, priority: number = PRIORITY.high): this {
@@ -104,50 +78,24 @@ class ZonedNode {
     return this.receive(name, { type: "bridges", bridges });
   }
 
-  run(ms: number): this {
-    const end = (this.now + ms) as Instant;
-    for (let steps = 0; this.machine.deadline <= end; steps++) {
-      if (steps > 10_000) throw new Error("the deadline does not advance");
-      this.now = this.machine.deadline;
-      this.handle({ type: "timeout" });
-    }
-    this.now = end;
-    return this;
-  }
-
-  /** The messages of this type since `clear`. */
-  sent<T extends HyParViewMessage["type"]>(type: T) {
-    return this.#sent.filter((sent): sent is typeof sent & { type: T } => sent.type === type);
-  }
-
   requests(priority: keyof typeof PRIORITY) {
-    return this.sent("neighbour").filter((request) => request.priority === PRIORITY[priority]);
+    return this.log.sent("neighbour").filter((request) => request.priority === PRIORITY[priority]);
   }
 
-  clear(): this {
-    this.#sent = [];
-    return this;
+  override addressOf(name: string): Address {
+    return entry(name).address;
   }
 
-  handle(input: TenantInput<HyParViewMessage, HyParViewCommand>): this {
-    const effects = new RecordedEffects<HyParViewMessage>();
-    this.machine.handle(input, this.now, this.#rng, effects);
-    for (const effect of effects.take()) {
-      if (effect.type === "link") this.handle({ type: "linkUp", peer: effect.peer });
-      if (effect.type !== "send" && effect.type !== "sendLinked" && effect.type !== "sendTo")
-        continue;
-      const to = effect.type === "sendTo" ? effect.address : this.#peers.nameOf(effect.peer);
-      this.#sent.push({ ...overWire(effect.message), to, at: this.now });
-      if (effect.message.type === "neighbour") this.onRequest(to, effect.message.priority);
+  protected override record(effect: Effect<HyParViewMessage>): void {
+    super.record(effect);
+    if (effect.type === "link") this.input({ type: "linkUp", peer: effect.peer });
+    if ("message" in effect && effect.message.type === "neighbour") {
+      this.onRequest(this.effects.at(-1)!.to, effect.message.priority);
     }
-    return this;
-  }
-
-  #peer(name: string): PeerId {
-    return this.#peers.intern(name, entry(name).address);
   }
 }
 
+const stranger = { from: entry("h1").address, peer: NO_PEER, carrier: "link" } as const;
 const receivers = (sent: { to: string }[]) =>
   [...new Set(sent.map(({ to }) => to))].sort().join(" ");
 const timeline = (sent: { to: string; at: number }[]) => sent.map(({ to, at }) => `${to} at ${at}`);
@@ -159,22 +107,24 @@ describe("a node tells", () => {
       .join("e1")
       .join("e2", PRIORITY.low);
     node.receive("e3", { type: "probe", number: 1, sender: entry("e3") });
-    node.handle({
+    node.input({
       type: "command",
       command: { type: "join", contacts: [{ address: entry("e4").address }] },
     });
     for (const type of ["neighbour", "accepted", "refused"] as const)
-      expect(node.sent(type)[0]).toMatchObject({ zone: hash("h") });
+      expect(node.log.sent(type)[0]).toMatchObject({ zone: hash("h") });
     for (const type of ["probe", "probeReply"] as const)
-      expect(node.sent(type)).toMatchObject([{ sender: entry("h0") }]);
+      expect(node.log.sent(type)).toMatchObject([{ sender: entry("h0") }]);
   });
 
   test("the zones of the peers in its walks and shuffles", () => {
     const node = new ZonedNode("h1", { shuffleIntervalMs: 100 }).hearOf("w1").run(50);
-    expect(node.sent("shuffle")).toMatchObject([{ origin: entry("h0"), entries: [entry("w1")] }]);
+    expect(node.log.sent("shuffle")).toMatchObject([
+      { origin: entry("h0"), entries: [entry("w1")] },
+    ]);
     node.receive("h1", { type: "shuffle", origin: entry("h2"), hops: 1, entries: [entry("h3")] });
-    expect(node.sent("shuffleReply")).toMatchObject([{ entries: [entry("w1")] }]);
-    expect(node.join("e1", PRIORITY.join).sent("forwardJoin")).toMatchObject([
+    expect(node.log.sent("shuffleReply")).toMatchObject([{ entries: [entry("w1")] }]);
+    expect(node.join("e1", PRIORITY.join).log.sent("forwardJoin")).toMatchObject([
       { newcomer: entry("e1") },
     ]);
   });
@@ -200,9 +150,15 @@ describe("a node learns", () => {
   });
 
   test("nothing from the statement of an unknown sender", () => {
-    expect(new ZonedNode("").receive("h1", { type: "accepted", zone }, NO_PEER).isLocal("h1")).toBe(
-      false,
-    );
+    expect(
+      new ZonedNode("")
+        .input({
+          type: "message",
+          message: recoded(HYPARVIEW_MESSAGES, { type: "accepted", zone }),
+          ...stranger,
+        })
+        .isLocal("h1"),
+    ).toBe(false);
   });
 
   test("a new zone from a mention, unless the peer is a neighbour or the mention has no zone", () => {
@@ -247,19 +203,19 @@ describe("reports", () => {
       ["w1", "h0,w1"],
     ] as const) {
       const bridges = [{ zone: entry(name).zone, rank: hash(ends), hops: 0 }];
-      expect(new ZonedNode(name).run(100).sent("bridges")).toMatchObject([{ bridges }]);
+      expect(new ZonedNode(name).run(100).log.sent("bridges")).toMatchObject([{ bridges }]);
     }
   });
 
   test("cover the changes of 100 ms, and go only to neighbours with a zone", () => {
     const node = new ZonedNode("").run(950).join("h1").run(90).join("e1").join("n1");
-    expect(timeline(node.run(5000).sent("bridges"))).toEqual(["h1 at 1050", "e1 at 1050"]);
+    expect(timeline(node.run(5000).log.sent("bridges"))).toEqual(["h1 at 1050", "e1 at 1050"]);
   });
 
   test("pass on a neighbour's bridge, and its loss", () => {
     const node = new ZonedNode("h1 h2").run(200).clear().report("h2", "e").run(200);
     node.receive("h2", { type: "disconnect" }).run(200);
-    expect(node.sent("bridges").filter(({ to }) => to === "h1")).toMatchObject([
+    expect(node.log.sent("bridges").filter(({ to }) => to === "h1")).toMatchObject([
       { at: 300, bridges: [{ zone: hash("e"), rank: 0, hops: 1 }] },
       { at: 500, bridges: [] },
     ]);
@@ -267,7 +223,7 @@ describe("reports", () => {
 
   test("are repeated for a neighbour that asks again", () => {
     const node = new ZonedNode("h1 e1").run(200).clear();
-    expect(timeline(node.join("e1").run(200).sent("bridges"))).toEqual(["e1 at 300"]);
+    expect(timeline(node.join("e1").run(200).log.sent("bridges"))).toEqual(["e1 at 300"]);
   });
 
   test("need no timer in a stable overlay", () => {
@@ -280,17 +236,17 @@ describe("a bridge", () => {
 
   test("is closed when it is redundant in two rounds", () => {
     const node = redundant().run(10_000);
-    expect(timeline(node.sent("disconnect"))).toEqual(["e1 at 3000"]);
+    expect(timeline(node.log.sent("disconnect"))).toEqual(["e1 at 3000"]);
     expect(node.passive).toEqual(["e1"]);
   });
 
   test("is closed only if those rounds follow each other", () => {
     const node = redundant().run(ROUND_MS).report("h1", "ee").run(ROUND_MS).report("h1", "eee");
-    expect(timeline(node.run(10_000).sent("disconnect"))).toEqual(["e1 at 7000"]);
+    expect(timeline(node.run(10_000).log.sent("disconnect"))).toEqual(["e1 at 7000"]);
   });
 
   test("stays open without proof of a cycle", () => {
-    expect(redundant().report("e1", "").run(10_000).sent("disconnect")).toEqual([]);
+    expect(redundant().report("e1", "").run(10_000).log.sent("disconnect")).toEqual([]);
   });
 });
 
@@ -306,7 +262,7 @@ describe("a full view", () => {
       new ZonedNode("h1 e1 w1", { activeSize: 3, seed })
         .report("h1", bridges)
         .join(newcomer)
-        .sent("disconnect"),
+        .log.sent("disconnect"),
     );
     expect(receivers(evictions)).toBe(expected);
   });
@@ -353,7 +309,7 @@ describe("a node insists", () => {
 
   test("on no fourth bridge when it probes its contacts with a small view", () => {
     const node = new ZonedNode("h1 h2", { rejoinMs: 1000 }).report("h1", "eee").hearOf("e1 e2 h3");
-    node.handle({ type: "command", command: { type: "join", contacts: [entry("h1")] } });
+    node.input({ type: "command", command: { type: "join", contacts: [entry("h1")] } });
     expect(receivers(node.run(20_000).requests("high"))).toBe("h3");
   });
 

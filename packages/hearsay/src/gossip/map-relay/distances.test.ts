@@ -63,23 +63,23 @@ describe("a new map", () => {
         .shutDown()
         .status("a", 8)
         .run(1000)
-        .take("status", ...ENDINGS),
+        .takeLines("status", ...ENDINGS),
     ).toEqual(["a: map=8"]);
   });
 
   test("is not compared between two waiting replicas", () => {
     const node = new ScriptedRelay({ intervalMs: 1000 }).join("a").status("a", 1);
-    expect(node.run(3000).take("comparison")).toEqual([]);
+    expect(node.run(3000).takeLines("comparison")).toEqual([]);
   });
 
   test("answers the comparison of a neighbour whose status has not arrived", () => {
     const node = waiting("a");
-    expect(node.compare(node.replica("a", "k")).take("comparison")).toEqual(["a: comparison"]);
+    expect(node.compare(node.replica("a", "k")).takeLines("comparison")).toEqual(["a: comparison"]);
   });
 
   test("becomes ready by comparing with a ready, empty replica", () => {
     const node = waiting("a").status("a", READY);
-    expect(node.serve(node.replica("a")).take(...ENDINGS)).toEqual(["mapInStep map"]);
+    expect(node.serve(node.replica("a")).takeLines(...ENDINGS)).toEqual(["mapInStep map"]);
   });
 });
 
@@ -93,7 +93,7 @@ describe("writes before a map is ready", () => {
       "b: map=1",
       "b: route",
     ]);
-    expect(waiting("a").set("k").join("b").sent("handOver", "b")).toMatchObject([
+    expect(waiting("a").set("k").join("b").takeSent("handOver", "b")).toMatchObject([
       { ticket: 0xffff_ffff },
     ]);
   });
@@ -104,35 +104,37 @@ describe("writes before a map is ready", () => {
       waiting("a").set("k").status("a", 1, SOURCE),
       waiting("a").set("k").shutDown(),
     ];
-    expect(nodes.map((node) => node.join("b").sent("handOver", "b"))).toEqual([[], [], []]);
+    expect(nodes.map((node) => node.join("b").takeSent("handOver", "b"))).toEqual([[], [], []]);
   });
 
   test("neither a status nor a lost neighbour repeats the request", () => {
-    expect(waiting("a").set("k").status("a", 1).lose("a").take("handOver")).toEqual([]);
+    expect(waiting("a").set("k").status("a", 1).lose("a").takeLines("handOver")).toEqual([]);
   });
 
   test("a replica does not become ready while it pulls them", () => {
     const node = waiting("ab").receive("a", pull).status("ab", 7).run(200);
-    expect(node.take(...ENDINGS)).toEqual([]);
+    expect(node.takeLines(...ENDINGS)).toEqual([]);
     expect(node.serve(node.replica("a", "k")).keys).toEqual(["k"]);
-    expect(node.run(25).take(...ENDINGS)).toEqual(["mapSearchEnded map"]);
+    expect(node.run(25).takeLines(...ENDINGS)).toEqual(["mapSearchEnded map"]);
   });
 
   test("a pull from a lost neighbour delays nothing", () => {
     const node = waiting("ab").receive("a", pull).status("ab", 7).lose("a");
-    expect(node.run(25).take(...ENDINGS)).toEqual(["mapSearchEnded map"]);
+    expect(node.run(25).takeLines(...ENDINGS)).toEqual(["mapSearchEnded map"]);
   });
 
   test("pulled writes are passed on to the other neighbours", () => {
     const node = waiting("ab").receive("a", pull);
-    expect(node.serve(node.replica("a", "k")).run(500).take("handOver")).toEqual(["b: handOver"]);
+    expect(node.serve(node.replica("a", "k")).run(500).takeLines("handOver")).toEqual([
+      "b: handOver",
+    ]);
   });
 
   test("a replica that knows of a source passes pulled rows on only when it is ready", () => {
     const node = waiting("ab").status("b", READY, SOURCE).receive("a", pull);
-    expect(node.serve(node.replica("a", "k")).clear().run(500).take("comparison")).toEqual([]);
+    expect(node.serve(node.replica("a", "k")).clear().run(500).takeLines("comparison")).toEqual([]);
     node.status("a", READY, SOURCE).run(600).serve(node.replica("a"));
-    expect(node.run(25).take("comparison")).toEqual(["b: comparison"]);
+    expect(node.run(25).takeLines("comparison")).toEqual(["b: comparison"]);
   });
 });
 
@@ -140,7 +142,7 @@ describe("a map with a source", () => {
   test("is copied from a ready neighbour, and then announced as a source", () => {
     const node = waiting("a").status("a", READY, SOURCE).run(25);
     expect(node.serve(node.replica("a", "kl")).keys).toEqual(["k", "l"]);
-    expect(node.run(25).take("status", ...ENDINGS)).toEqual([
+    expect(node.run(25).takeLines("status", ...ENDINGS)).toEqual([
       "a: map=1 source",
       "mapInStep map",
       "a: map=0 source",
@@ -194,7 +196,7 @@ describe("a map with a source", () => {
       .status("a", 1, SOURCE)
       .clear();
     for (const key of "stuvwxyz") node.receive("a", node.news(key));
-    expect(node.run(25).take("status", ...ENDINGS)).toEqual([
+    expect(node.run(25).takeLines("status", ...ENDINGS)).toEqual([
       "mapSearchEnded map",
       "a: map=0 source partial",
     ]);
@@ -204,7 +206,7 @@ describe("a map with a source", () => {
 describe("a copy of a neighbour", () => {
   const PARTIAL = { hasSource: true, isPartial: true };
   const reportsAfterCopy = (node: ScriptedRelay) =>
-    node.serve(node.replica("a", "k")).take("mapPartial", "mapInStep");
+    node.serve(node.replica("a", "k")).takeLines("mapPartial", "mapInStep");
 
   test("is partial if the neighbour gave up while both waited", () => {
     expect(

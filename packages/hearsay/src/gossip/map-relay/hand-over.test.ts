@@ -9,14 +9,14 @@ import { READY } from "./wire.ts";
 /** A node with a write that no other node has, at 25 ms. */
 const writer = (options?: { remembered: string }) => new ScriptedRelay(options).create().set("k");
 const closing = (names: string) => writer().join(names).clear().shutDown();
-const mayExit = (node: ScriptedRelay) => node.take("mapsHandedOver").length > 0;
+const mayExit = (node: ScriptedRelay) => node.takeLines("mapsHandedOver").length > 0;
 
 /** A neighbour answers the latest request that it has received. */
 function answer(
   node: ScriptedRelay,
   name: string,
   state: HandOverAnswer["state"],
-  request = node.sent("handOver", name).at(-1)!,
+  request = node.takeSent("handOver", name).at(-1)!,
 ) {
   return node.receive(name, { ...request, type: "handOverAnswer", state });
 }
@@ -28,12 +28,12 @@ test("a node without rows exits at once", () => {
 
 test("each neighbour is asked once, and again after it has reconnected", () => {
   const node = closing("ab");
-  expect(node.run(2000).take("handOver")).toEqual(["a: handOver", "b: handOver"]);
-  expect(node.lose("a").join("ac").run(25).take("handOver")).toEqual([
+  expect(node.run(2000).takeLines("handOver")).toEqual(["a: handOver", "b: handOver"]);
+  expect(node.lose("a").join("ac").run(25).takeLines("handOver")).toEqual([
     "a: handOver",
     "c: handOver",
   ]);
-  expect(node.join("b").run(1000).take("handOver")).toEqual(["b: handOver"]);
+  expect(node.join("b").run(1000).takeLines("handOver")).toEqual(["b: handOver"]);
 });
 
 test("while a neighbour fetches the rows, the others are asked at doubling intervals", () => {
@@ -49,7 +49,9 @@ test("while a neighbour fetches the rows, the others are asked at doubling inter
 test.for(["refused", "full"] as const)(
   "after the answer %s, the next neighbour is asked",
   (state) => {
-    expect(answer(closing("abc"), "a", state).run(25).take("handOver")).toEqual(["b: handOver"]);
+    expect(answer(closing("abc"), "a", state).run(25).takeLines("handOver")).toEqual([
+      "b: handOver",
+    ]);
   },
 );
 
@@ -94,7 +96,7 @@ test.for(["searching", "comparing", "refused", "full"] as const)(
 test("each map needs its own confirmation, and only unconfirmed maps are requested again", () => {
   const node = writer().create("other").set("k", {}, "other").join("a").shutDown();
   expect(mayExit(answer(node, "a", "complete").run(2000))).toBe(false);
-  const requests = node.join("b").run(25).sent("handOver", "b");
+  const requests = node.join("b").run(25).takeSent("handOver", "b");
   expect(requests).toMatchObject([{ store: "map" }]);
   expect(mayExit(answer(node, "b", "complete", requests[0]).run(25))).toBe(true);
 });
@@ -145,7 +147,7 @@ describe("rows that another replica once had", () => {
 
   test("need no second confirmation when further writes arrive", () => {
     const node = reader().join("b");
-    const [request] = node.sent("handOver", "a");
+    const [request] = node.takeSent("handOver", "a");
     node.receive("b", node.news("l")).receive("b", { ...node.news("m"), type: "offer", ticket: 7 });
     expect(mayExit(answer(node.run(100), "a", "complete", request).run(25))).toBe(true);
   });
@@ -163,14 +165,14 @@ describe("a confirmation", () => {
     answer(node, "a", "complete").run(100);
     if (how === "crashes") node.lose("a");
     else node.receive("a", { type: "leave" });
-    const [first, second] = node.join("b").run(25).sent("handOver", "b");
+    const [first, second] = node.join("b").run(25).takeSent("handOver", "b");
     expect(mayExit(answer(node, "b", "complete", first).run(2000))).toBe(false);
     expect(mayExit(answer(node, "b", "complete", second).run(25))).toBe(true);
   });
 
   test("of the last map counts although its sender leaves at once", () => {
     const node = answer(closing("z"), "z", "complete").receive("z", { type: "leave" });
-    expect(node.take("mapsHandedOver", "unlink")).toEqual(["mapsHandedOver", "unlink z"]);
+    expect(node.takeLines("mapsHandedOver", "unlink")).toEqual(["mapsHandedOver", "unlink z"]);
   });
 });
 
@@ -179,15 +181,15 @@ describe("the request of another node", () => {
 
   test("opens the map, and is confirmed after a pull", () => {
     const node = new ScriptedRelay().join("z").receive("z", request);
-    expect(node.take("handOverAnswer")).toEqual(["z: searching"]);
-    expect(node.serve(node.replica("z", "k")).take("handOverAnswer")).toEqual(["z: complete"]);
+    expect(node.takeLines("handOverAnswer")).toEqual(["z: searching"]);
+    expect(node.serve(node.replica("z", "k")).takeLines("handOverAnswer")).toEqual(["z: complete"]);
     expect(node.keys).toEqual(["k"]);
   });
 
   test("has the fingerprint of the sender's rows", () => {
     const node = closing("a");
     const { high, low } = node.machine.stores[0]!.index.tree.total;
-    expect(node.sent("handOver", "a")).toMatchObject([{ store: "map", high, low }]);
+    expect(node.takeSent("handOver", "a")).toMatchObject([{ store: "map", high, low }]);
   });
 
   test("gets no answer from a node without room for the map", () => {
@@ -195,20 +197,20 @@ describe("the request of another node", () => {
       .create("other")
       .join("a")
       .receive("a", request);
-    expect(node.run(1000).take("mapSkipped", "handOverAnswer")).toEqual(["mapSkipped map"]);
+    expect(node.run(1000).takeLines("mapSkipped", "handOverAnswer")).toEqual(["mapSkipped map"]);
   });
 
   test("is answered by a closing node only if the sender has a lower name, or stays", () => {
     const node = closing("ayz").receive("a", request).receive("y", request);
     node.receive("z", { ...request, ticket: STAYING_TICKET });
-    expect(node.take("handOverAnswer")).toEqual(["a: comparing", "z: comparing"]);
+    expect(node.takeLines("handOverAnswer")).toEqual(["a: comparing", "z: comparing"]);
   });
 
   test.for([0, 100])(
     "voids earlier requests once it is confirmed: their answer comes after %i ms",
     (ms) => {
       const node = closing("za");
-      const [earlier] = node.sent("handOver", "z");
+      const [earlier] = node.takeSent("handOver", "z");
       node.receive("a", request).serve(node.replica("a", "l")).run(ms);
       expect(mayExit(answer(node, "z", "complete", earlier).run(2000))).toBe(false);
       expect(mayExit(answer(node, "z", "complete").run(25))).toBe(true);

@@ -14,7 +14,7 @@ describe("writes", () => {
   const awaited = { ticket: 7, copies: 1 };
 
   test("a local write goes to every neighbour", () => {
-    expect(among("abcdefg").set("k").take("news").sort()).toEqual(
+    expect(among("abcdefg").set("k").takeLines("news").sort()).toEqual(
       [..."abcdefg"].map((name) => `${name}: news`),
     );
   });
@@ -29,7 +29,9 @@ describe("writes", () => {
   test("a write that waits for copies is forwarded and confirmed", () => {
     const node = among("ab");
     node.receive("a", { ...node.news("k"), type: "offer", ticket: 7 });
-    expect(node.sent("confirmed", "a")).toMatchObject([{ store: "map", ticket: 7, replica: "me" }]);
+    expect(node.takeSent("confirmed", "a")).toMatchObject([
+      { store: "map", ticket: 7, replica: "me" },
+    ]);
     expect(node.take()).toEqual(["mapChanged map", "b: news"]);
   });
 
@@ -41,27 +43,27 @@ describe("writes", () => {
 
   test("a neighbour's confirmation reaches the writer", () => {
     const node = among("a").set("k", { awaited });
-    const { ticket } = node.sent("offer", "a")[0]!;
-    expect(node.take("mapKept")).toEqual([]);
+    const { ticket } = node.takeSent("offer", "a")[0]!;
+    expect(node.takeLines("mapKept")).toEqual([]);
     node.receive("a", { type: "confirmed", store: "map", ticket, replica: "a" });
-    expect(node.take("mapKept")).toEqual(["mapKept map"]);
+    expect(node.takeLines("mapKept")).toEqual(["mapKept map"]);
   });
 
   test.for(["declined", "crashed"])(
     "a write is offered to a new neighbour if the first has %s",
     (how) => {
       const node = among("a").set("k", { awaited });
-      const { ticket } = node.sent("offer", "a")[0]!;
+      const { ticket } = node.takeSent("offer", "a")[0]!;
       if (how === "crashed") node.lose("a");
       else node.receive("a", { type: "declined", store: "map", ticket, isEnding: false });
-      expect(node.join("b").take("offer")).toContain("b: offer");
+      expect(node.join("b").takeLines("offer")).toContain("b: offer");
     },
   );
 
   test("a busy link delays only the writes for its own neighbour", () => {
     const node = among("ab");
     for (const key of "xyz") node.set(key, { value: new Uint8Array(40_000) });
-    expect(node.take("awaitLink").sort()).toEqual(["awaitLink a", "awaitLink b"]);
+    expect(node.takeLines("awaitLink").sort()).toEqual(["awaitLink a", "awaitLink b"]);
     expect(node.clear().linkFree("b").take()).toEqual(["b: news"]);
     expect(node.machine.wire.isPaced).toBe(true);
   });
@@ -70,14 +72,17 @@ describe("writes", () => {
 describe("repair", () => {
   test("a node compares with a neighbour that becomes ready, or that joins again", () => {
     const node = new ScriptedRelay().create().set("k").join("abcd").status("c", 1);
-    expect(node.take("comparison", "handOver")).toEqual([]);
-    expect(node.status("c", READY).take("comparison")).toEqual(["c: comparison"]);
-    expect(node.join("c").join("c").take("comparison")).toEqual(["c: comparison", "c: comparison"]);
+    expect(node.takeLines("comparison", "handOver")).toEqual([]);
+    expect(node.status("c", READY).takeLines("comparison")).toEqual(["c: comparison"]);
+    expect(node.join("c").join("c").takeLines("comparison")).toEqual([
+      "c: comparison",
+      "c: comparison",
+    ]);
   });
 
   test("a ready replica is compared with one neighbour in each round", () => {
     const node = new ScriptedRelay({ intervalMs: 1000 }).create().join("ab");
-    expect(node.run(3000).take("comparison")).toHaveLength(3);
+    expect(node.run(3000).takeLines("comparison")).toHaveLength(3);
   });
 
   test("rows from a comparison cause one comparison with each other ready neighbour", () => {
@@ -94,7 +99,7 @@ describe("repair", () => {
     const node = among("ab");
     const a = node.replica("a");
     node.compare(a).serve(a).receive("a", node.news("k")).set("own");
-    expect(node.run(2000).take("comparison")).toEqual([]);
+    expect(node.run(2000).takeLines("comparison")).toEqual([]);
   });
 
   test("a large comparison stays on the link", () => {
@@ -131,7 +136,7 @@ describe("the maps that a node holds", () => {
     ([distance, hasSource, maps]) => {
       const node = new ScriptedRelay().join("a").clear().status("a", distance, { hasSource });
       expect(node.maps).toEqual(maps);
-      expect(node.take("status")).toEqual([]);
+      expect(node.takeLines("status")).toEqual([]);
     },
   );
 
@@ -160,7 +165,7 @@ describe("the maps that a node holds", () => {
 
   test("a node without room reports the map, and tells the neighbour not to wait", () => {
     const node = new ScriptedRelay({ maxStores: 1 }).create("other").join("a").clear();
-    expect(node.status("a", 1).take("mapSkipped", "status")).toEqual([
+    expect(node.status("a", 1).takeLines("mapSkipped", "status")).toEqual([
       "mapSkipped map",
       "a: map=8",
     ]);
@@ -192,18 +197,18 @@ describe("the maps that a node holds", () => {
     const node = among("a").run(70_000).command({ type: "release", store: "map" });
     node.view = "a";
     expect(node.run(60_000).maps).toEqual([]);
-    expect(node.clear().use().run(25).take("link")).toEqual(["link a"]);
+    expect(node.clear().use().run(25).takeLines("link")).toEqual(["link a"]);
   });
 
   test("a removal is announced once, and the map can be opened again", () => {
     const node = new ScriptedRelay().create("kept").create().join("a").clear();
     node.command({ type: "release", store: "map" }).run(65_000).use().run(25);
-    expect(node.take("status")).toEqual([`a: map=${REMOVED}`, "a: map=1"]);
+    expect(node.takeLines("status")).toEqual([`a: map=${REMOVED}`, "a: map=1"]);
   });
 
   test("a neighbour's map stays while it waits, and for a minute afterwards", () => {
     const node = new ScriptedRelay().join("a").status("a", 1).run(61_000);
-    expect(node.status("a", 7).run(59_000).take("storeClosed")).toEqual([]);
+    expect(node.status("a", 7).run(59_000).takeLines("storeClosed")).toEqual([]);
     expect(node.run(2000).maps).toEqual([]);
   });
 

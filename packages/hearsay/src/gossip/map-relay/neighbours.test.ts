@@ -26,7 +26,7 @@ test("a peer that joins gets a link once, and the status each time", () => {
 
 test("two nodes that dial each other share one link", () => {
   const node = new ScriptedRelay({ view: "a" }).use().run(25).join("a").linkUp("a");
-  expect(node.take("link", "join", "status")).toEqual(["link a", "a: map=1"]);
+  expect(node.takeLines("link", "join", "status")).toEqual(["link a", "a: map=1"]);
 });
 
 test("a peer that is no neighbour is ignored, and its status is answered with a leave", () => {
@@ -49,7 +49,7 @@ test.for<[string, (node: ScriptedRelay) => ScriptedRelay, string[]]>([
 ])("a neighbour that %s is released, and gets no more messages", ([, depart, expected]) => {
   const node = new ScriptedRelay().create().join("ab").clear();
   expect(depart(node).take()).toEqual(expected);
-  expect(node.set("k").run(25).take("news", "status")).toEqual(["b: news", "b: map=0 source"]);
+  expect(node.set("k").run(25).takeLines("news", "status")).toEqual(["b: news", "b: map=0 source"]);
 });
 
 test.for([
@@ -72,18 +72,18 @@ test.for([{ name: "b" }, { address: "10.0.1.1:7946" as Address }])(
       .linkDown("a", "refused")
       .clear()
       .remembered.push({ ...node.remembered[0]!, ...change });
-    expect(node.run(25).take("link")).toHaveLength(1);
+    expect(node.run(25).takeLines("link")).toHaveLength(1);
   },
 );
 
 describe("with HyParView", () => {
   test("the whole active view is dialed once, and nobody else", () => {
-    expect(new ScriptedRelay({ view: "abcdefg" }).use().run(25).take("link")).toEqual(
+    expect(new ScriptedRelay({ view: "abcdefg" }).use().run(25).takeLines("link")).toEqual(
       links("abcdefg"),
     );
-    expect(new ScriptedRelay({ view: "a", remembered: "x" }).use().run(2000).take("link")).toEqual(
-      links("a"),
-    );
+    expect(
+      new ScriptedRelay({ view: "a", remembered: "x" }).use().run(2000).takeLines("link"),
+    ).toEqual(links("a"));
   });
 
   test("a peer that returns to the view is dialed at once, even if it had exited", () => {
@@ -98,7 +98,7 @@ describe("with HyParView", () => {
 
   test("the signals of another overlay are ignored", () => {
     const node = new ScriptedRelay().create().join("a").clear();
-    expect(node.signal("neighbourDown", "a", "other").take()).toEqual([]);
+    expect(node.signal("neighbourDown", "a", { overlay: "other" }).take()).toEqual([]);
   });
 
   test("only a neighbour outside the view gets heartbeats, and is dropped for silence", () => {
@@ -130,13 +130,13 @@ describe("with peer sampling", () => {
   test("a lost neighbour is replaced at once", () => {
     const node = sampling().create().join("abcd");
     node.view = "abcdef";
-    expect(node.run(25).clear().linkDown("a").run(25).take("link")).toEqual(["link e"]);
+    expect(node.run(25).clear().linkDown("a").run(25).takeLines("link")).toEqual(["link e"]);
   });
 
   test("the oldest link is replaced every ten seconds, if the view has another peer", () => {
     const node = sampling().create().join("abcd").clear();
     node.isReceiving = true;
-    expect(node.run(15_000).take("link", "leave")).toEqual([]);
+    expect(node.run(15_000).takeLines("link", "leave")).toEqual([]);
     node.view = "abcdef";
     expect(node.run(5100).timeline("link", "leave")).toEqual([
       "link e at 20050",
@@ -146,18 +146,18 @@ describe("with peer sampling", () => {
 
   test("a node with fewer than four neighbours gives none up", () => {
     const node = new ScriptedRelay({ hasLinks: false, view: "abcdef" }).join("abc").clear();
-    expect(node.use().run(25).take("link", "leave")).toEqual(links("de"));
+    expect(node.use().run(25).takeLines("link", "leave")).toEqual(links("de"));
   });
 
   test("a closing node replaces no link", () => {
     const node = sampling().create().set("k").join("abcd").shutDown().clear();
     node.isReceiving = true;
     node.view = "abcde";
-    expect(node.run(16_000).take("link", "leave")).toEqual([]);
+    expect(node.run(16_000).takeLines("link", "leave")).toEqual([]);
   });
 
   test("a node keeps its twelve newest neighbours", () => {
-    expect(sampling().join("abcdefghijklmn").run(1000).take("leave")).toEqual([
+    expect(sampling().join("abcdefghijklmn").run(1000).takeLines("leave")).toEqual([
       "a: leave",
       "b: leave",
     ]);
@@ -201,7 +201,7 @@ describe("with peer sampling", () => {
 
   test("a node with a waiting map also dials peers outside its view, and does not retain them", () => {
     const node = sampling("vwxyz").join("a").clear().use().use("other").run(25);
-    expect(node.take("link")).toEqual(links("vwx"));
+    expect(node.takeLines("link")).toEqual(links("vwx"));
     node.peers.sweep();
     expect(node.peers.size).toBe(1);
   });
@@ -209,7 +209,7 @@ describe("with peer sampling", () => {
   test("a node dials outside its view only while one of its maps waits", () => {
     const node = sampling().create();
     node.remembered = sampling("x").remembered;
-    expect(node.run(2000).take("link")).toEqual([]);
-    expect(node.use("other").run(25).take("link")).toEqual(["link x"]);
+    expect(node.run(2000).takeLines("link")).toEqual([]);
+    expect(node.use("other").run(25).takeLines("link")).toEqual(["link x"]);
   });
 });

@@ -20,20 +20,20 @@ const paused = (node: ScriptedRelay) =>
 
 test("a new mark is acknowledged at once, and an acknowledgement is not answered", () => {
   const node = linked().flow("a", { mark: 2 });
-  expect(node.sent("status", "a")).toMatchObject([{ flow: { acknowledged: 2 } }]);
+  expect(node.takeSent("status", "a")).toMatchObject([{ flow: { acknowledged: 2 } }]);
   expect(node.flow("a", { mark: 2 }).take()).toEqual([]);
 });
 
 test("a burst waits for acknowledgements, and a late one shrinks the window", () => {
   const node = write(linked(), 100);
-  expect(node.sent("news", "a")).toHaveLength(12);
-  expect(node.pause(1500).flow("a").linkFree("a").sent("news", "a")).toHaveLength(4);
-  expect(node.pause(100).flow("a").linkFree("a").sent("news", "a").length).toBeGreaterThan(10);
+  expect(node.takeSent("news", "a")).toHaveLength(12);
+  expect(node.pause(1500).flow("a").linkFree("a").takeSent("news", "a")).toHaveLength(4);
+  expect(node.pause(100).flow("a").linkFree("a").takeSent("news", "a").length).toBeGreaterThan(10);
 });
 
 test("a full window does not delay the comparison of the only map in flight", () => {
   const node = write(linked(), 12).clear();
-  expect(node.compare(node.replica("a", "k")).take("comparison")).toEqual(["a: comparison"]);
+  expect(node.compare(node.replica("a", "k")).takeLines("comparison")).toEqual(["a: comparison"]);
 });
 
 test("on a link that has been slow in the last 30 s, a comparison waits where a pause drops it", () => {
@@ -43,16 +43,19 @@ test("on a link that has been slow in the last 30 s, a comparison waits where a 
     write(node, 12).clear();
     return node.compare(node.replica("a", "k"));
   };
-  expect(copying(30_000).take("comparison")).toEqual(["a: comparison"]);
-  expect(copying(29_000).take("comparison")).toEqual([]);
-  expect(copying(29_000).flow("a").take("comparison")).toEqual(["a: comparison"]);
-  expect(copying(29_000).flow("a", { isPaused: true }).sent("comparison", "a")).toEqual([]);
+  expect(copying(30_000).takeLines("comparison")).toEqual(["a: comparison"]);
+  expect(copying(29_000).takeLines("comparison")).toEqual([]);
+  expect(copying(29_000).flow("a").takeLines("comparison")).toEqual(["a: comparison"]);
+  expect(copying(29_000).flow("a", { isPaused: true }).takeSent("comparison", "a")).toEqual([]);
 });
 
 test("of the links that have been slow, only one at a time is asked for rows", () => {
   const answers = (isSlow: boolean) => {
     const node = linked().flow("bc", { isSlow }).flow("bc").run(3000).flow("abc").clear();
-    return node.compare(node.replica("b", "k")).compare(node.replica("c", "k")).take("comparison");
+    return node
+      .compare(node.replica("b", "k"))
+      .compare(node.replica("c", "k"))
+      .takeLines("comparison");
   };
   expect(answers(false)).toEqual(["b: comparison", "c: comparison"]);
   expect(answers(true)).toEqual(["b: comparison"]);
@@ -61,22 +64,22 @@ test("of the links that have been slow, only one at a time is asked for rows", (
 test("of the links that have been slow, only one at a time begins a comparison", () => {
   const begun = (isSlow: boolean) => {
     const node = linked().flow("bc", { isSlow }).flow("bc").run(3000).flow("abc").clear();
-    return node.status("bc", READY).take("comparison");
+    return node.status("bc", READY).takeLines("comparison");
   };
   expect(begun(false)).toEqual(["b: comparison", "c: comparison"]);
   expect(begun(true)).toEqual(["b: comparison"]);
 });
 
 test("a flood uses a link outside the tree only up to a part of the window", () => {
-  expect(write(linked(), 8).sent("news", "c")).toHaveLength(3);
-  expect(write(linked(), 1, 20_000).take("news")).toEqual(["a: news", "b: news"]);
+  expect(write(linked(), 8).takeSent("news", "c")).toHaveLength(3);
+  expect(write(linked(), 1, 20_000).takeLines("news")).toEqual(["a: news", "b: news"]);
 });
 
 test("the second slow link is paused, and gets no more writes until the first is idle", () => {
   const node = write(linked(), 16).pause(1500).flow("a");
   expect(paused(node)).toBe("");
   expect(paused(node.flow("b"))).toBe("b");
-  expect(write(node.clear(), 1).sent("news", "b")).toEqual([]);
+  expect(write(node.clear(), 1).takeSent("news", "b")).toEqual([]);
   for (let i = 0; i < 30; i++) node.run(100).linkFree("a").flow("abc");
   expect(paused(node)).toBe("");
 });
@@ -98,15 +101,15 @@ test("a neighbour that is closing, or is fetching its first copy, is not paused"
 
 test("a node whose parent pauses the link chooses another parent", () => {
   const node = linked().flow("a", { isPaused: true }).run(10);
-  expect(node.take("comparison")).toEqual(["c: comparison"]);
-  expect(write(node, 1).sent("news", "a")).toEqual([]);
+  expect(node.takeLines("comparison")).toEqual(["c: comparison"]);
+  expect(write(node, 1).takeSent("news", "a")).toEqual([]);
 });
 
 test("while one link is slow, another link carries comparisons only if it is not delayed", () => {
   const answers = (acknowledging: string) => {
     const node = linked();
     for (let i = 0; i < 30; i++) node.flow("a", { isSlow: true }).run(100).flow(acknowledging);
-    return node.clear().compare(node.replica("c", "k")).take("comparison");
+    return node.clear().compare(node.replica("c", "k")).takeLines("comparison");
   };
   expect(answers("bc")).toEqual(["c: comparison"]);
   expect(answers("b")).toEqual([]);
@@ -118,6 +121,6 @@ test("a parent that stops sending frequent writes is probed, and replaced if it 
     for (let i = 0; i < 20; i++) node.receive("a", node.news(`k${i}`));
     return node.clear();
   };
-  expect(busy().run(600).flow("a").run(1300).take("comparison")).toEqual([]);
-  expect(busy().run(1400).take("comparison")).toEqual(["c: comparison"]);
+  expect(busy().run(600).flow("a").run(1300).takeLines("comparison")).toEqual([]);
+  expect(busy().run(1400).takeLines("comparison")).toEqual(["c: comparison"]);
 });

@@ -13,7 +13,7 @@ function inTree(options: ConstructorParameters<typeof ScriptedRelay>[0] = {}) {
 
 const receivers = (node: ScriptedRelay) =>
   node
-    .take("news")
+    .takeLines("news")
     .map(([name]) => name)
     .join("");
 const burst = (node: ScriptedRelay) => {
@@ -41,7 +41,7 @@ test("a neighbour that has not announced a route yet gets frequent writes", () =
 
 test("with peer sampling, there is no tree", () => {
   const node = new ScriptedRelay({ hasLinks: false }).create().join("abc");
-  expect(node.take("route")).toEqual([]);
+  expect(node.takeLines("route")).toEqual([]);
   expect(receivers(burst(node.route("a", 0).route("bc", 1).run(600)).set("k"))).toBe("abc");
 });
 
@@ -58,19 +58,19 @@ test("a frequent write that a comparison has overtaken is still forwarded, once"
 test("rows from a comparison are passed on along the tree", () => {
   const node = inTree();
   const c = node.replica("c", "k");
-  expect(node.compare(c).serve(c).run(100).take("comparison")).toEqual([
+  expect(node.compare(c).serve(c).run(100).takeLines("comparison")).toEqual([
     "a: comparison",
     "b: comparison",
   ]);
 });
 
 test("a node compares with its new parent", () => {
-  expect(inTree().lose("a").run(10).take("comparison")).toEqual(["c: comparison"]);
+  expect(inTree().lose("a").run(10).takeLines("comparison")).toEqual(["c: comparison"]);
 });
 
 test("most rounds use the links outside the tree, and some use the tree", () => {
   const node = inTree({ intervalMs: 100 });
-  const partners = node.run(6000).take("comparison");
+  const partners = node.run(6000).takeLines("comparison");
   const parent = partners.filter((line) => line === "a: comparison").length;
   expect(parent).toBeGreaterThan(0);
   expect(parent).toBeLessThan(partners.length / 2);
@@ -82,7 +82,7 @@ test("among 256 maps, a map has every round for 8 s after a write along the tree
   const roundsIn = (ms: number) => {
     node.clear().run(ms);
     const parts = [..."abcd"]
-      .flatMap((name) => node.sent("comparison", name))
+      .flatMap((name) => node.takeSent("comparison", name))
       .flatMap((talk) => talk.parts);
     return parts.filter(({ store }) => store === "map").length;
   };
@@ -97,10 +97,10 @@ test.for(["write", "neighbour"])("a quiet map has a round in 20 s, until a new %
   const node = inTree({ intervalMs: 1000 });
   const a = node.replica("a");
   node.status("a", READY).serve(a).run(60_000).clear();
-  expect(node.run(60_000).take("comparison")).toHaveLength(3);
+  expect(node.run(60_000).takeLines("comparison")).toHaveLength(3);
   if (change === "write") node.set("k");
   else node.join("e");
-  expect(node.run(5000).take("comparison")).toHaveLength(5);
+  expect(node.run(5000).takeLines("comparison")).toHaveLength(5);
 });
 
 const at = (ms: number) => ms as Instant;

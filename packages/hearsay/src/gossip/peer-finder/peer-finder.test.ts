@@ -14,7 +14,7 @@ const only = (host: number, own: Behaviour, others: Behaviour) => (one: number) 
   one === host ? own : others;
 const discovering = (list: number[], behaviour?: (host: number) => Behaviour) =>
   new ScriptedFinder("discovery", list, behaviour);
-const joined = (list = [0, 1]) => discovering(list).run(10_000).set({ asked: [], events: [] });
+const joined = (list = [0, 1]) => discovering(list).run(10_000).set({ asked: [] }).clear();
 const closing = (node: ScriptedFinder) => node.command({ type: "close" }).run(1000);
 
 /** A node whose only peer has closed gracefully five seconds ago, and is silent. */
@@ -97,7 +97,7 @@ describe("a starting node", () => {
 
   test("reads the list again before it forms a group with a node that has found it", () => {
     const node = discovering([1], all("refused")).run(36_000);
-    node.set({ view: [2], list: [2, 3], behaviour: only(3, {}, SEARCHED), events: [] });
+    node.set({ view: [2], list: [2, 3], behaviour: only(3, {}, SEARCHED) }).clear();
     const { events } = node.command({ type: "review" });
     const before = events.slice(0, events.findIndex(({ type }) => type === "ready") + 1);
     expect(before).toContainEqual(expect.objectContaining({ seed: entry(3).address }));
@@ -215,7 +215,10 @@ test("a late reply of a closed run says nothing about the run that a closing nod
 describe("a ready node that loses its last peer when a seed closes", () => {
   const withoutPeer = (behaviour: (host: number) => Behaviour, list = [1]) => {
     const node = new ScriptedFinder("seeds", list, only(1, {}, "refused")).run(10_000);
-    node.set({ behaviour, events: [] }).askedBy(1, { departures: [departure(1)] });
+    node
+      .set({ behaviour })
+      .clear()
+      .askedBy(1, { departures: [departure(1)] });
     return node;
   };
 
@@ -343,7 +346,7 @@ describe("a departure", () => {
 
 describe("an introduction", () => {
   const introduced = (node: ScriptedFinder) =>
-    node.events.flatMap((event) => (event.type === "introduced" ? event.peers : []));
+    node.log.events.flatMap((event) => (event.type === "introduced" ? event.peers : []));
 
   test("names eight running peers to each peer, and the latest nodes to join first", () => {
     const node = joined().set({ view: hosts(20) });
@@ -411,10 +414,7 @@ describe("a node with peers", () => {
   });
 
   test("reads one page of a long list about every ten minutes, and joins one address of it", () => {
-    const node = discovering(hosts(10_000))
-      .set({ pageSize: 50 })
-      .run(0)
-      .set({ asked: [], events: [] });
+    const node = discovering(hosts(10_000)).set({ pageSize: 50 }).run(0).set({ asked: [] }).clear();
     const { length } = node.run(100 * MINUTE_MS).asked;
     expect(Math.abs(length - 10)).toBeLessThan(4);
     expect([node.timesOf("lookUp").length, node.timesOf("contacts").length]).toEqual([
@@ -439,7 +439,7 @@ describe("a node with peers", () => {
 
   test("that is listed asks only eight stale addresses in a round", () => {
     const node = new ScriptedFinder("seeds", hosts(200, 0), only(1, {}, "refused")).run(10_000);
-    node.set({ view: [300], behaviour: all("refused"), asked: [], events: [] });
+    node.set({ view: [300], behaviour: all("refused"), asked: [] }).clear();
     node.askedBy(1, { departures: [departure(1)] });
     expect(node.run(5 * MINUTE_MS).asked).toHaveLength(8 * node.timesOf("lookUp").length);
   });
@@ -468,8 +468,11 @@ describe("a node with peers", () => {
       host > 8 ? "silent" : { phase: PHASE.searched },
     );
     expect(node.run(60 * MINUTE_MS).machine.silentSeeds).toBe(8);
-    while (node.set({ events: [] }).run(MINUTE_MS).timesOf("lookUp").length === 0);
-    node.run(MINUTE_MS).set({ behaviour: all({}), events: [] });
+    while (node.clear().run(MINUTE_MS).timesOf("lookUp").length === 0);
+    node
+      .run(MINUTE_MS)
+      .set({ behaviour: all({}) })
+      .clear();
     expect(node.run(30_000).timesOf("lookUp")).toHaveLength(1);
   });
 

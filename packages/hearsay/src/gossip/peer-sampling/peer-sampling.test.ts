@@ -1,23 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { PeerTable } from "../../core/composition/index.ts";
-import { encode, NO_PEER, parseAddress, RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
-import type {
-  Address,
-  ChannelSet,
-  Instant,
-  MessageType,
-  TenantEffect,
-  TenantInput,
-} from "../../core/kernel/index.ts";
-import type { PeerEntry } from "../overlay/peer-entry.ts";
+import { entryOf, Scripted } from "../../core/composition/test/scripted.ts";
+import { encode, NO_PEER, Sfc32 } from "../../core/kernel/index.ts";
+import type { Address, MessageType } from "../../core/kernel/index.ts";
 import { resolveNodeSampling, resolvePeerSamplingConfig, SAMPLING_PRESETS } from "./config.ts";
 import type { PeerSamplingOptions } from "./config.ts";
 import { PeerSampling } from "./peer-sampling.ts";
-import type { PeerSamplingCommand } from "./peer-sampling.ts";
 import { OLDEST, MAX_EXCHANGED, PEER_SAMPLING_CHANNEL, PEER_SAMPLING_MESSAGES } from "./wire.ts";
 import type { AgedEntry, PeerSamplingMessage } from "./wire.ts";
-
-type Input = TenantInput<PeerSamplingMessage, PeerSamplingCommand>;
 
 const CYCLE_MS = 1000;
 const TIMEOUT_MS = 400;
@@ -27,36 +16,23 @@ const [REQUEST, REPLY] = PEER_SAMPLING_MESSAGES as readonly [
 ];
 
 /** One node called `self`, peers by letter or name, and what it asks for. */
-class Bench {
-  readonly peers = new PeerTable();
-  machine: PeerSampling;
-  drops: string[] = [];
-  now = 0 as Instant;
+class Bench extends Scripted<PeerSampling> {
   readonly #options: PeerSamplingOptions;
-  readonly #effects = new RecordedEffects<PeerSamplingMessage>();
-  readonly #rng: Sfc32;
 
   constructor(options: PeerSamplingOptions = {}, seed = 1) {
+    super();
     this.#options = { intervalMs: CYCLE_MS, timeoutMs: TIMEOUT_MS, ...options };
-    this.#rng = new Sfc32(seed);
+    this.rng = new Sfc32(seed);
     this.machine = this.#make();
-    this.put({ type: "start", channels: 0 as ChannelSet });
+    this.start();
   }
 
   #make(): PeerSampling {
-    return new PeerSampling({ self: entry("self"), peers: this.peers, config: this.#options });
-  }
-
-  put(input: Input): TenantEffect<PeerSamplingMessage>[] {
-    this.machine.handle(input, this.now, this.#rng, this.#effects);
-    const effects = this.#effects.take();
-    for (const effect of effects) if (effect.type === "drop") this.drops.push(effect.reason);
-    return effects;
+    return new PeerSampling({ self: entryOf("self"), peers: this.peers, config: this.#options });
   }
 
   join(names: Iterable<string>): void {
-    const contacts = Array.from(names, entry);
-    this.put({ type: "command", command: { type: "join", contacts } });
+    this.command({ type: "join", contacts: Array.from(names, entryOf) });
   }
 
   /**
@@ -65,51 +41,35 @@ class Bench {
    */
   cycle(): { to: string; request: Request } {
     for (;;) {
-      this.now = Math.max(this.now, this.machine.deadline) as Instant;
-      const [sent] = this.at(this.now);
+      const [sent] = this.wakeAt(Math.max(this.now, this.machine.deadline)).packets;
       if (sent?.message.type === "sampleRequest") return { to: sent.to, request: sent.message };
     }
   }
 
-  hears(from: string, message: PeerSamplingMessage): ReturnType<Bench["sent"]> {
-    const address = entry(from).address;
-    const peer = this.peers.at(address);
-    const sent = this.sent(
-      this.put({ type: "message", message, from: address, peer, carrier: "datagram" }),
-    );
-    this.peers.sweep();
-    return sent;
-  }
-
-  sent(
-    effects: TenantEffect<PeerSamplingMessage>[],
-  ): { to: string; message: PeerSamplingMessage }[] {
-    return effects.flatMap((effect) => {
-      if (effect.type === "send") {
-        return [{ to: this.peers.nameOf(effect.peer), message: effect.message }];
-      }
-      return effect.type === "sendTo" ? [{ to: effect.address, message: effect.message }] : [];
+  /** Unlike `receive`, this holds no reference to the sender. */
+  hears(name: string, message: PeerSamplingMessage): this {
+    const from = this.addressOf(name);
+    return this.input({
+      type: "message",
+      message,
+      from,
+      peer: this.peers.at(from),
+      carrier: "datagram",
     });
   }
 
-  at(ms: number): ReturnType<Bench["sent"]> {
-    this.now = ms as Instant;
-    const sent = this.sent(this.put({ type: "timeout" }));
-    this.peers.sweep();
-    return sent;
-  }
-
-  signal(type: "peerUp" | "peerDown", name: string, speaks = true): void {
-    const { address } = entry(name);
-    const peer = this.peers.intern(name, address);
-    if (speaks) this.peers.setChannels(peer, 0x3ff_ffff as ChannelSet);
-    this.put({ type: "signal", signal: { type, peer, reason: "failed" } });
-    this.peers.release(peer);
-    this.peers.sweep();
+  get packets() {
+    return this.effects.flatMap((one) =>
+      "message" in one ? { to: one.to, message: one.message } : [],
+    );
   }
 
   get view(): string[] {
-    return this.machine.members.map((peer) => this.peers.nameOf(peer)).toSorted();
+    return this.namesOf(this.machine.members);
+  }
+
+  protected override finishStep(): void {
+    this.peers.sweep();
   }
 
   ageOf(name: string): number {
@@ -127,14 +87,8 @@ class Bench {
 
 type Request = Extract<PeerSamplingMessage, { type: "sampleRequest" }>;
 
-function entry(name: string): PeerEntry {
-  let hash = 7;
-  for (const letter of name) hash = (hash * 31 + letter.charCodeAt(0)) % 60_000;
-  return { name, address: parseAddress(`10.0.${hash >> 8}.${hash & 255}:7946`) };
-}
-
 function aged(names: Iterable<string>, age = 0): AgedEntry[] {
-  return Array.from(names, (name) => ({ ...entry(name), age }));
+  return Array.from(names, (name) => ({ ...entryOf(name), age }));
 }
 
 function namesIn({ entries }: { entries: readonly AgedEntry[] }): string[] {
@@ -155,7 +109,7 @@ describe("an exchange", () => {
     expect(bench.view).toContain(to);
     expect(sent.wants).toBe(true);
     expect(sent.entries.length).toBe(4);
-    expect(sent.entries[0]).toEqual({ ...entry("self"), age: 0 });
+    expect(sent.entries[0]).toEqual({ ...entryOf("self"), age: 0 });
     bench.hears(to, { type: "sampleReply", number: sent.number, entries: aged("xyz") });
     expect(bench.view).toHaveLength(8);
     expect(bench.view).toEqual(expect.arrayContaining(["x", "y", "z"]));
@@ -164,8 +118,8 @@ describe("an exchange", () => {
   test("is answered with one's own part of the view, drawn before what came is taken in", () => {
     const bench = new Bench({ viewSize: 8 });
     bench.join("abc");
-    const [reply] = bench.hears("x", request(aged("xyz")));
-    expect(reply?.to).toBe(entry("x").address);
+    const [reply] = bench.hears("x", request(aged("xyz"))).packets;
+    expect(reply?.to).toBe(entryOf("x").address);
     expect(reply?.message).toMatchObject({ type: "sampleReply", number: 7 });
     expect(namesIn(reply?.message as Request)).toEqual([
       "self",
@@ -175,7 +129,7 @@ describe("an exchange", () => {
     ]);
     expect(bench.view.join("")).toBe("abcxyz");
     // Now that it is known, the answer goes to the peer: gossip updates may be piggybacked on it.
-    expect(bench.hears("x", request(aged("x")))[0]?.to).toBe("x");
+    expect(bench.hears("x", request(aged("x"))).packets[0]?.to).toBe("x");
   });
 
   test("with push alone brings nothing back, but a word that the peer lives; with pull it gives nothing", () => {
@@ -183,9 +137,9 @@ describe("an exchange", () => {
     push.join("a");
     expect(push.cycle().request).toMatchObject({
       wants: false,
-      entries: [entry("self"), entry("a")],
+      entries: [entryOf("self"), entryOf("a")],
     });
-    const [reply] = push.hears("b", request(aged("b"), false));
+    const [reply] = push.hears("b", request(aged("b"), false)).packets;
     expect(reply?.message).toMatchObject({ type: "sampleReply", entries: [] });
     expect(push.view).toEqual(["a", "b"]);
     const pull = new Bench({ propagation: "pull", viewSize: 4 });
@@ -248,7 +202,7 @@ describe("of entries too many", () => {
   test("newscast sends all and keeps the youngest", () => {
     const bench = new Bench({ preset: "newscast", viewSize: 4 });
     bench.hears("x", request(aged("abcd", 3)));
-    const [reply] = bench.hears("x", request([...aged("xy", 1), ...aged("z", 8)]));
+    const [reply] = bench.hears("x", request([...aged("xy", 1), ...aged("z", 8)])).packets;
     expect(namesIn(reply?.message as Request).toSorted()).toEqual(["a", "b", "c", "d", "self"]);
     expect(bench.view.join("")).toMatch(/^[abcd]{2}xy$/);
   });
@@ -264,7 +218,7 @@ describe("of entries too many", () => {
     bench.hears("y", { type: "sampleReply", number: sent.number, entries: aged("pqr") });
     expect(bench.view).toEqual(expect.arrayContaining(["p", "q", "r"]));
     expect(bench.view).toHaveLength(5);
-    const [reply] = bench.hears("z", request(aged("z")));
+    const [reply] = bench.hears("z", request(aged("z"))).packets;
     expect(namesIn(reply?.message as Request)).toHaveLength(3);
     expect(namesIn(reply?.message as Request)).not.toContain("self");
     expect(bench.view).toHaveLength(5);
@@ -277,10 +231,10 @@ describe("a silent peer", () => {
     bench.join("abc");
     const { to } = bench.cycle();
     const asked = bench.now;
-    bench.at(asked + TIMEOUT_MS - 1);
+    bench.wakeAt(asked + TIMEOUT_MS - 1);
     expect(bench.view).toContain(to);
     expect(bench.machine.deadline).toBe(asked + TIMEOUT_MS);
-    bench.at(asked + TIMEOUT_MS);
+    bench.wakeAt(asked + TIMEOUT_MS);
     expect(bench.view).not.toContain(to);
     // The first exchange was at once; the next comes anywhere in the cycle, but after this one's time.
     expect(bench.machine.deadline).toBeGreaterThan(asked + TIMEOUT_MS);
@@ -294,7 +248,7 @@ describe("a silent peer", () => {
     const bench = new Bench({ viewSize: 4 });
     bench.join("abc");
     const { to } = bench.cycle();
-    bench.at(bench.now + 2 * TIMEOUT_MS);
+    bench.wakeAt(bench.now + 2 * TIMEOUT_MS);
     expect(bench.view).toContain(to);
   });
 
@@ -309,11 +263,11 @@ describe("a silent peer", () => {
     const bench = new Bench({ viewSize: 4 });
     bench.join("abc");
     const { to, request: sent } = bench.cycle();
-    bench.at(bench.now + TIMEOUT_MS);
+    bench.wakeAt(bench.now + TIMEOUT_MS);
     const late = { type: "sampleReply", number: sent.number, entries: aged("x") } as const;
     bench.hears(to, late);
     expect(bench.view).not.toContain("x");
-    expect(bench.drops).toEqual(["lateReply"]);
+    expect(bench.history.drops).toEqual(["lateReply"]);
   });
 });
 
@@ -326,7 +280,7 @@ describe("entering", () => {
     expect(bench.machine.deadline).toBe(0);
     for (let lost = 0; lost < 2; lost++) {
       bench.cycle();
-      bench.at(bench.now + TIMEOUT_MS);
+      bench.wakeAt(bench.now + TIMEOUT_MS);
     }
     expect(bench.view).toEqual([]);
     expect(["a", "b"]).toContain(bench.cycle().to);
@@ -337,14 +291,12 @@ describe("entering", () => {
     "a contact that has answered %s outlasts an exchange",
     (how) => {
       const bench = new Bench({ maxAge: 40 });
-      const { name, address } = entry("a");
+      const { name, address } = entryOf("a");
       const contacts = [{ address, expects: name, ...(how === "an inquiry" && { name }) }];
-      const [probe] = bench.sent(
-        bench.put({ type: "command", command: { type: "join", contacts } }),
-      );
+      const [probe] = bench.command({ type: "join", contacts }).packets;
       if (probe?.message.type === "probe") {
         const reply = { number: probe.message.number, referrals: [], isBusy: false };
-        bench.hears("a", { type: "probeReply", sender: entry("a"), ...reply });
+        bench.hears("a", { type: "probeReply", sender: entryOf("a"), ...reply });
       }
       bench.hears("a", { type: "sampleReply", number: bench.cycle().request.number, entries: [] });
       expect(bench.view).toEqual(["a"]);
@@ -353,18 +305,18 @@ describe("entering", () => {
 
   test("knows nobody and asks nobody until somebody is named", () => {
     const bench = new Bench();
-    for (let i = 1; i < 10; i++) expect(bench.at(i * CYCLE_MS)).toEqual([]);
+    for (let i = 1; i < 10; i++) expect(bench.wakeAt(i * CYCLE_MS).packets).toEqual([]);
     expect(bench.machine.size).toBe(0);
     expect(bench.machine.sample(3, NO_PEER, new Sfc32(1))).toEqual([]);
   });
 
   test("beside membership the live of our kind fill the view, and the dead leave it", () => {
     const bench = new Bench({ viewSize: 3 });
-    for (const name of "abcd") bench.signal("peerUp", name);
-    bench.signal("peerUp", "serf", false);
+    for (const name of "abcd") bench.up(name);
+    bench.up("old");
     expect(bench.view.join("")).toBe("abc");
-    bench.signal("peerDown", "b");
-    bench.signal("peerDown", "nobody");
+    bench.down("b");
+    bench.down("nobody");
     expect(bench.view.join("")).toBe("ac");
   });
 });
@@ -372,14 +324,14 @@ describe("entering", () => {
 describe("bad input", () => {
   test("our own name or address never enters the view", () => {
     const bench = new Bench({ viewSize: 8 });
-    const { address } = entry("self");
-    const elsewhere = { name: "self", address: entry("y").address, age: 0 };
+    const { address } = entryOf("self");
+    const elsewhere = { name: "self", address: entryOf("y").address, age: 0 };
     bench.hears(
       "x",
       request([...aged("x"), ...aged(["self"]), { name: "me", address, age: 0 }, elsewhere]),
     );
     expect(bench.view).toEqual(["x"]);
-    expect(bench.drops).toEqual([]);
+    expect(bench.history.drops).toEqual([]);
   });
 
   test("a node that meets itself under another address gives no answer, and takes that address out", () => {
@@ -388,19 +340,19 @@ describe("bad input", () => {
     const alias = bench.view[0] as string;
     const { to, request: sent } = bench.cycle();
     expect(to).toBe(alias);
-    expect(bench.hears(alias, sent)).toEqual([]);
-    expect(bench.drops).toEqual(["ownRequest"]);
-    bench.at(bench.now + TIMEOUT_MS);
+    expect(bench.hears(alias, sent).packets).toEqual([]);
+    expect(bench.history.drops).toEqual(["ownRequest"]);
+    bench.wakeAt(bench.now + TIMEOUT_MS);
     expect(bench.view).toEqual([]);
   });
 
   test("one address has one place, whatever names it is given: in a message, and over many", () => {
     const bench = new Bench({ viewSize: 30 });
-    const { address } = entry("attacker");
+    const { address } = entryOf("attacker");
     const names = Array.from({ length: 15 }, (_, i) => ({ name: `n${i}`, address, age: 0 }));
     bench.hears("x", request(names));
     expect(bench.view).toEqual(["n0"]);
-    expect(bench.drops).toEqual(["repeatedAddress"]);
+    expect(bench.history.drops).toEqual(["repeatedAddress"]);
     for (const name of names) {
       bench.hears("x", request([name]));
       expect(bench.view).toEqual([name.name]);
@@ -413,7 +365,7 @@ describe("bad input", () => {
     const bench = new Bench({ viewSize: 20, exchangeSize: 10 });
     bench.hears("x", request(aged(LETTERS)));
     expect(bench.view.join("")).toBe(LETTERS.slice(0, 10));
-    expect(bench.drops).toEqual(["tooManyEntries"]);
+    expect(bench.history.drops).toEqual(["tooManyEntries"]);
     const entries = Array.from({ length: MAX_EXCHANGED + 1 }, () => aged("a")[0] as AgedEntry);
     const bytes = encode(REQUEST, request(entries));
     expect(() => REQUEST.decode(bytes, 3, bytes.length)).toThrow(/limit/);
@@ -423,11 +375,14 @@ describe("bad input", () => {
     const bench = new Bench({ viewSize: 8 });
     bench.join("a");
     bench.cycle();
-    const answers = Array.from({ length: 300 }, () => bench.hears("x", request(aged("x"))).length);
+    const answers = Array.from(
+      { length: 300 },
+      () => bench.hears("x", request(aged("x"))).packets.length,
+    );
     expect(answers.filter((count) => count > 0)).toHaveLength(256);
-    expect(new Set(bench.drops)).toEqual(new Set(["tooManyRequests"]));
+    expect(new Set(bench.history.drops)).toEqual(new Set(["tooManyRequests"]));
     bench.cycle();
-    expect(bench.hears("x", request(aged("x")))).toHaveLength(1);
+    expect(bench.hears("x", request(aged("x"))).packets).toHaveLength(1);
   });
 
   test("a view full of lies is rid of them when the liar is silent", () => {
@@ -441,7 +396,7 @@ describe("bad input", () => {
       // The honest answer; the invented cannot.
       const reply = { type: "sampleReply", number: sent.number, entries: aged([to]) } as const;
       if (!to.startsWith("lie")) bench.hears(to, reply);
-      bench.at(bench.now + TIMEOUT_MS);
+      bench.wakeAt(bench.now + TIMEOUT_MS);
     }
     expect(bench.view.filter((name) => name.startsWith("lie"))).toEqual([]);
   });
@@ -453,7 +408,7 @@ describe("bad input", () => {
     const { request: sent } = bench.cycle();
     bench.hears("a", { type: "sampleReply", number: sent.number + 1, entries: aged("xyz") });
     expect(bench.view).toEqual(["a"]);
-    expect(bench.drops).toEqual(["lateReply", "lateReply"]);
+    expect(bench.history.drops).toEqual(["lateReply", "lateReply"]);
   });
 
   test("long names leave entries out, so that every message fits into a packet", () => {
@@ -504,7 +459,7 @@ test("a machine that is written out and read back goes on as if nothing had been
         if (isReborn) bench.rebirth();
         reported.push(to, sent);
         const fresh = LETTERS.slice(i % 20, (i % 20) + 3);
-        reported.push(bench.hears("x", request(aged(fresh, i % 3))));
+        reported.push(bench.hears("x", request(aged(fresh, i % 3))).packets);
         if (isReborn) bench.rebirth();
         const reply = {
           type: "sampleReply",
@@ -512,13 +467,13 @@ test("a machine that is written out and read back goes on as if nothing had been
           entries: aged("uvw", 1),
         } as const;
         if (i % 3 > 0) bench.hears(to, reply);
-        bench.at(bench.now + TIMEOUT_MS);
+        bench.wakeAt(bench.now + TIMEOUT_MS);
         if (isReborn) bench.rebirth();
         return [...reported, bench.view, bench.machine.deadline];
       });
     };
     expect(transcript(other, true)).toEqual(transcript(one, false));
-    expect(other.drops).toEqual(one.drops);
+    expect(other.history.drops).toEqual(one.history.drops);
     expect(other.peers.size).toBe(one.peers.size);
   }
 });
@@ -575,7 +530,7 @@ describe("the view of a gossip node", () => {
     bench.join("abcd");
     const { to, request: asked } = bench.cycle();
     const sent = new Set(asked.entries.map(({ name }) => name));
-    const entries = ["x", "y"].map((name) => Object.assign(entry(name), { age: 0 }));
+    const entries = ["x", "y"].map((name) => Object.assign(entryOf(name), { age: 0 }));
     bench.hears(to, { type: "sampleReply", number: asked.number, entries });
     expect(bench.view).toEqual([..."abcdxy"].filter((name) => !sent.has(name)));
   });

@@ -1,21 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { PeerTable } from "../../core/composition/index.ts";
-import {
-  channelBit,
-  encode,
-  parseAddress,
-  RecordedEffects,
-  Sfc32,
-} from "../../core/kernel/index.ts";
-import type {
-  ChannelSet,
-  Instant,
-  NodeEvent,
-  PeerId,
-  TenantEffect,
-  TenantInput,
-} from "../../core/kernel/index.ts";
-import type { Delivered, PublishCommand } from "../broadcast/publication.ts";
+import { Scripted } from "../../core/composition/test/scripted.ts";
+import { channelBit, encode, NO_CHANNELS } from "../../core/kernel/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { Delivered } from "../broadcast/publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import { Plumtree } from "./plumtree.ts";
 import { GOSSIP, PLUMTREE_MESSAGES } from "./wire.ts";
@@ -23,83 +10,40 @@ import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
 import { PLUMTREE_BATCHES } from "./wire.ts";
 
 /** One node called `self` with neighbours by letter, and what it does. */
-class Bench {
-  readonly peers = new PeerTable();
-  readonly machine: Plumtree;
-  readonly #effects = Object.assign(new RecordedEffects<PlumtreeMessage>(), {
-    receivedAt: () => this.now,
-  });
-  readonly #rng = new Sfc32(1);
-  now = 0 as Instant;
+class Bench extends Scripted<Plumtree> {
+  protected override channels = NO_CHANNELS;
 
   /** @param readers of the neighbours, those that read the messages of bursts @default unknown, as before there were any */
   constructor(neighbours: string, config: Partial<PlumtreeConfig> = {}, readers?: string) {
-    const { peers } = this;
-    const known = readers === undefined ? {} : { peers };
-    this.machine = new Plumtree({ name: "self", epoch: 1, config, ...known });
+    super(
+      (peers) =>
+        new Plumtree({ name: "self", epoch: 1, config, ...(readers !== undefined && { peers }) }),
+    );
+    this.unlisted = ["awaitLink", "link", "unlink"];
     for (const name of readers ?? "")
-      peers.setChannels(this.peer(name), channelBit(PLUMTREE_BATCHES));
-    this.put({ type: "start", channels: 0 as ChannelSet });
+      this.peers.setChannels(this.peer(name), channelBit(PLUMTREE_BATCHES));
+    this.provide({ receivedAt: () => this.now }).start();
     for (const name of neighbours) this.neighbour("neighbourUp", name);
   }
 
-  put(input: TenantInput<PlumtreeMessage, PublishCommand>): string[] {
-    this.machine.handle(input, this.now, this.#rng, this.#effects);
-    return this.#effects.take().flatMap((effect) => this.#describe(effect));
+  neighbour(type: "neighbourUp" | "neighbourDown", name: string): this {
+    return this.signal(type, name, { overlay: "hyparview" });
   }
 
-  neighbour(type: "neighbourUp" | "neighbourDown", name: string): string[] {
-    const peer = this.peer(name);
-    return this.put({ type: "signal", signal: { type, peer, overlay: "hyparview" } });
-  }
-
-  hears(from: string, message: PlumtreeMessage): string[] {
-    const peer = this.peer(from);
-    const address = this.peers.addressOf(peer);
-    return this.put({ type: "message", message, from: address, peer, carrier: "link" });
-  }
-
-  publish(text: string): string[] {
-    const payload = Uint8Array.from(text, (letter) => letter.charCodeAt(0));
-    return this.put({ type: "command", command: { type: "publish", topic: "t", payload } });
-  }
-
-  at(ms: number): string[] {
-    this.now = ms as Instant;
-    return this.put({ type: "timeout" });
-  }
-
-  peer(name: string): PeerId {
-    return this.peers.intern(name, parseAddress(`10.0.0.${name.charCodeAt(0)}:7946`));
+  publish(text: string): this {
+    return this.command({ type: "publish", topic: "t", payload: new TextEncoder().encode(text) });
   }
 
   get eager(): string {
-    return this.#names(this.machine.eager);
+    return this.namesOf(this.machine.eager).join("");
   }
 
   get lazy(): string {
-    return this.#names(this.machine.lazy);
+    return this.namesOf(this.machine.lazy).join("");
   }
 
-  #names(peers: readonly PeerId[]): string {
-    return peers
-      .map((peer) => this.peers.nameOf(peer))
-      .toSorted()
-      .join("");
-  }
-
-  #describe(effect: TenantEffect<PlumtreeMessage>): string[] {
-    switch (effect.type) {
-      case "sendLinked":
-        return [`${this.peers.nameOf(effect.peer)}: ${summary(effect.message)}`];
-      case "notify":
-        return [deliveredPayloads(effect.event)];
-      case "drop":
-        return [`drop ${effect.reason}`];
-      default:
-        return [];
-    }
-  }
+  protected override describeMessage = summary;
+  protected override describeEvent = deliveredPayloads;
 }
 
 function summary(message: PlumtreeMessage): string {
@@ -160,7 +104,7 @@ const GRAFT: PlumtreeMessage = { type: "graft", wanted: undefined, tree: "" };
 
 describe("a publication", () => {
   test("goes to all neighbours while the tree has not grown", () => {
-    expect(new Bench("ab").publish("x")).toEqual([
+    expect(new Bench("ab").publish("x").lines).toEqual([
       "delivered t self1 at 0",
       "a: gossip self1 at 1",
       "b: gossip self1 at 1",
@@ -168,7 +112,7 @@ describe("a publication", () => {
   });
 
   test("goes on to all but the one that it has come from", () => {
-    expect(new Bench("abc").hears("b", gossip(1, 3))).toEqual([
+    expect(new Bench("abc").receive("b", gossip(1, 3)).lines).toEqual([
       "delivered t o1 at 3",
       "a: gossip o1 at 4",
       "c: gossip o1 at 4",
@@ -177,15 +121,15 @@ describe("a publication", () => {
 
   test("that comes twice is delivered once, and prunes the link that it came by", () => {
     const bench = new Bench("ab");
-    bench.hears("a", gossip(1));
-    expect(bench.hears("b", gossip(1))).toEqual(["drop repeated", "b: prune"]);
+    bench.receive("a", gossip(1));
+    expect(bench.receive("b", gossip(1)).lines).toEqual(["drop repeated", "b: prune"]);
     expect([bench.eager, bench.lazy]).toEqual(["a", "b"]);
   });
 
   test("is announced on lazy links, sent on eager ones", () => {
     const bench = new Bench("abc");
-    bench.hears("b", PRUNE);
-    expect(bench.publish("x")).toEqual([
+    bench.receive("b", PRUNE);
+    expect(bench.publish("x").lines).toEqual([
       "delivered t self1 at 0",
       "a: gossip self1 at 1",
       "b: announce self1",
@@ -195,15 +139,18 @@ describe("a publication", () => {
 
   test("makes the link that it came by eager again", () => {
     const bench = new Bench("ab");
-    bench.hears("a", PRUNE);
-    bench.hears("a", gossip(1));
+    bench.receive("a", PRUNE);
+    bench.receive("a", gossip(1));
     expect(bench.lazy).toBe("");
   });
 
   test("is taken from a link that is no neighbour's any more, which has no say in the tree", () => {
     const bench = new Bench("a");
-    expect(bench.hears("z", gossip(1))).toEqual(["delivered t o1 at 1", "a: gossip o1 at 2"]);
-    expect(bench.hears("z", GRAFT)).toEqual(["drop notANeighbour"]);
+    expect(bench.receive("z", gossip(1)).lines).toEqual([
+      "delivered t o1 at 1",
+      "a: gossip o1 at 2",
+    ]);
+    expect(bench.receive("z", GRAFT).lines).toEqual(["drop notANeighbour"]);
   });
 });
 
@@ -216,28 +163,28 @@ describe("a burst", () => {
 
   test("is sent as one message behind its first, and one by one to neighbours that cannot read batches", () => {
     const bench = new Bench("ab", {}, "a");
-    expect(bench.publish("1")).toHaveLength(3);
-    expect(bench.publish("2")).toEqual(["delivered t self2 at 0"]);
-    expect(bench.publish("3")).toEqual(["delivered t self3 at 0"]);
+    expect(bench.publish("1").lines).toHaveLength(3);
+    expect(bench.publish("2").lines).toEqual(["delivered t self2 at 0"]);
+    expect(bench.publish("3").lines).toEqual(["delivered t self3 at 0"]);
     expect(bench.machine.deadline).toBe(bench.now);
-    expect(bench.at(0)).toEqual([
+    expect(bench.wakeAt(0).lines).toEqual([
       "a: batch self2-3 at 1",
       "b: gossip self2 at 1",
       "b: gossip self3 at 1",
     ]);
     // The next burst is expected, but not for long.
-    bench.at(10);
-    expect(bench.publish("4")).toEqual(["delivered t self4 at 0"]);
-    expect(bench.at(10)).toEqual(["a: gossip self4 at 1", "b: gossip self4 at 1"]);
-    bench.at(40);
-    expect(bench.publish("5")).toHaveLength(3);
+    bench.wakeAt(10);
+    expect(bench.publish("4").lines).toEqual(["delivered t self4 at 0"]);
+    expect(bench.wakeAt(10).lines).toEqual(["a: gossip self4 at 1", "b: gossip self4 at 1"]);
+    bench.wakeAt(40);
+    expect(bench.publish("5").lines).toHaveLength(3);
   });
 
   test("is cut where the topic changes, and where it becomes large", () => {
     const bench = new Bench("a", {}, "a");
     const publish = (topic: string, bytes: number): string[] => {
       const payload = new Uint8Array(bytes);
-      return bench.put({ type: "command", command: { type: "publish", topic, payload } });
+      return bench.command({ type: "publish", topic, payload }).lines;
     };
     publish("t", 1);
     publish("t", 1);
@@ -249,28 +196,28 @@ describe("a burst", () => {
       "a: gossip self5 at 1",
       "a: gossip self6 at 1",
     ]);
-    expect(bench.at(0)).toEqual([]);
+    expect(bench.wakeAt(0).lines).toEqual([]);
     for (let i = 0; i < 64; i++) publish("t", 1);
     expect(publish("t", 1)).toEqual(["delivered t self71 at 0", "a: batch self7-70 at 1"]);
   });
 
   test("goes on as it came, announced in one piece", () => {
     const bench = new Bench("abc", {}, "abc");
-    bench.hears("c", PRUNE);
-    expect(bench.hears("a", batch(1, 3))).toEqual([
+    bench.receive("c", PRUNE);
+    expect(bench.receive("a", batch(1, 3)).lines).toEqual([
       "delivered t o1 at 1",
       "delivered t o2 at 1",
       "delivered t o3 at 1",
       "b: batch o1-3 at 2",
       "c: announce o1",
     ]);
-    expect(bench.hears("b", batch(1, 3))).toEqual(["drop repeated", "b: prune"]);
+    expect(bench.receive("b", batch(1, 3)).lines).toEqual(["drop repeated", "b: prune"]);
   });
 
   test("of which a part is known already brings the rest", () => {
     const bench = new Bench("ab", {}, "ab");
-    bench.hears("a", gossip(2));
-    expect(bench.hears("a", batch(1, 3))).toEqual([
+    bench.receive("a", gossip(2));
+    expect(bench.receive("a", batch(1, 3)).lines).toEqual([
       "delivered t o1 at 1",
       "b: gossip o1 at 2",
       "drop repeated",
@@ -284,52 +231,56 @@ describe("a burst", () => {
 describe("an announcement", () => {
   test("of what does not come is grafted after a time, and its link is eager from then on", () => {
     const bench = new Bench("ab", { graftAfterMs: 100 });
-    bench.hears("b", PRUNE);
-    expect(bench.hears("b", announce(1))).toEqual([]);
+    bench.receive("b", PRUNE);
+    expect(bench.receive("b", announce(1)).lines).toEqual([]);
     expect(bench.machine.deadline).toBe(100);
-    expect(bench.at(99)).toEqual([]);
-    expect(bench.at(100)).toEqual(["b: graft 1"]);
+    expect(bench.wakeAt(99).lines).toEqual([]);
+    expect(bench.wakeAt(100).lines).toEqual(["b: graft 1"]);
     expect(bench.lazy).toBe("");
   });
 
   test("of what comes by the tree is forgotten", () => {
     const bench = new Bench("ab", { graftAfterMs: 100 });
-    bench.hears("b", announce(1));
-    bench.hears("a", gossip(1));
+    bench.receive("b", announce(1));
+    bench.receive("a", gossip(1));
     expect(bench.machine.deadline).toBe(Infinity);
-    expect(bench.hears("b", announce(1))).toEqual([]);
+    expect(bench.receive("b", announce(1)).lines).toEqual([]);
     expect(bench.machine.deadline).toBe(Infinity);
   });
 
   test("is followed by the next when the first announcer does not answer, and given up after the last", () => {
     const bench = new Bench("abc", { graftAfterMs: 100, graftAgainMs: 10 });
-    for (const name of ["c", "a", "c"]) bench.hears(name, announce(1));
-    expect([100, 110, 120].map((ms) => bench.at(ms))).toEqual([["c: graft 1"], ["a: graft 1"], []]);
+    for (const name of ["c", "a", "c"]) bench.receive(name, announce(1));
+    expect([100, 110, 120].map((ms) => bench.wakeAt(ms).lines)).toEqual([
+      ["c: graft 1"],
+      ["a: graft 1"],
+      [],
+    ]);
     expect(bench.machine.deadline).toBe(Infinity);
   });
 
   test("of a neighbour that is gone asks nobody", () => {
     const bench = new Bench("ab", { graftAfterMs: 100 });
-    bench.hears("b", announce(1));
+    bench.receive("b", announce(1));
     bench.neighbour("neighbourDown", "b");
-    expect(bench.at(100)).toEqual([]);
+    expect(bench.wakeAt(100).lines).toEqual([]);
   });
 
   test("is sent at once, and those that follow soon wait for each other, if told to", () => {
     const bench = new Bench("ab", { announceEveryMs: 50 });
-    bench.hears("b", PRUNE);
-    expect(bench.publish("x")).toContain("b: announce self1");
-    for (const text of "yz") expect(bench.publish(text).join()).not.toContain("announce");
-    expect(bench.at(50)).toEqual(["b: announce self2 self3"]);
-    expect(bench.at(100)).toEqual([]);
+    bench.receive("b", PRUNE);
+    expect(bench.publish("x").lines).toContain("b: announce self1");
+    for (const text of "yz") expect(bench.publish(text).lines.join()).not.toContain("announce");
+    expect(bench.wakeAt(50).lines).toEqual(["b: announce self2 self3"]);
+    expect(bench.wakeAt(100).lines).toEqual([]);
     expect(bench.machine.deadline).toBe(Infinity);
   });
 
   test("from much nearer changes the tree", () => {
     const bench = new Bench("ab", { optimizeHops: 3 });
-    bench.hears("b", PRUNE);
-    bench.hears("b", announce(1, 2));
-    expect(bench.hears("a", gossip(1, 5)).slice(1)).toEqual([
+    bench.receive("b", PRUNE);
+    bench.receive("b", announce(1, 2));
+    expect(bench.receive("a", gossip(1, 5)).lines.slice(1)).toEqual([
       "b: announce o1",
       "b: graft",
       "a: prune",
@@ -340,14 +291,17 @@ describe("an announcement", () => {
   test("flood is bounded by count, and one neighbour's by a quarter of it", () => {
     const bench = new Bench("abcde", { maxMissing: 40 });
     const flood = (name: string, from: number): string[] => {
-      return Array.from({ length: 15 }, (_, i) => bench.hears(name, announce(from + i))).flat();
+      return Array.from(
+        { length: 15 },
+        (_, i) => bench.receive(name, announce(from + i)).lines,
+      ).flat();
     };
     const five = Array.from({ length: 5 }, () => "drop tooManyMissing");
     for (const [i, name] of [..."abcd"].entries()) expect(flood(name, 100 * i)).toEqual(five);
     expect(flood("e", 900)).toHaveLength(15);
     // What has come, or was given up, makes room.
-    bench.hears("e", gossip(100));
-    expect(bench.hears("e", announce(950))).toEqual([]);
+    bench.receive("e", gossip(100));
+    expect(bench.receive("e", announce(950)).lines).toEqual([]);
   });
 });
 
@@ -356,82 +310,90 @@ describe("delayed announcements", () => {
   function owing(): Bench {
     const config = { graftAfterMs: 500, announceEveryMs: 100, optimizeHops: 0 };
     const bench = new Bench("ab", config, "ab");
-    bench.hears("b", PRUNE);
-    for (const number of [1, 2]) expect(bench.hears("a", gossip(number))).toHaveLength(1);
-    expect(bench.at(100)).toEqual([]);
+    bench.receive("b", PRUNE);
+    for (const number of [1, 2]) expect(bench.receive("a", gossip(number)).lines).toHaveLength(1);
+    expect(bench.wakeAt(100).lines).toEqual([]);
     return bench;
   }
 
   test("share a message, and leave the receiver the rest of its wait", () => {
     const bench = owing();
-    expect(bench.at(250)).toEqual([]);
+    expect(bench.wakeAt(250).lines).toEqual([]);
     expect(bench.machine.deadline).toBeLessThanOrEqual(375);
-    expect(bench.at(375)).toEqual(["b: announce o1 in 125 o2 in 225"]);
+    expect(bench.wakeAt(375).lines).toEqual(["b: announce o1 in 125 o2 in 225"]);
     expect(bench.machine.deadline).toBe(Infinity);
-    expect(owing().at(9000)).toEqual(["b: announce o1 in 125 o2 in 125"]);
+    expect(owing().wakeAt(9000).lines).toEqual(["b: announce o1 in 125 o2 in 125"]);
   });
 
   test("omit what the peer has announced, and peers that are gone", () => {
     const [bench, deserted] = [owing(), owing()];
-    bench.hears("b", announce(1));
-    expect(bench.at(375)).toEqual(["b: announce o2 in 225"]);
+    bench.receive("b", announce(1));
+    expect(bench.wakeAt(375).lines).toEqual(["b: announce o2 in 225"]);
     deserted.neighbour("neighbourDown", "b");
-    expect(deserted.at(375)).toEqual([]);
+    expect(deserted.wakeAt(375).lines).toEqual([]);
   });
 
   test("go at once to a peer that grafts, as one range for each publisher", () => {
     const bench = owing();
     for (const number of [1, 2])
-      for (const origin of "pq") bench.hears("a", gossip(number, 1, origin));
-    expect(bench.hears("b", GRAFT)).toEqual([
+      for (const origin of "pq") bench.receive("a", gossip(number, 1, origin));
+    expect(bench.receive("b", GRAFT).lines).toEqual([
       "b: announce o1 in 400 o2 in 500 p1 in 500 q1 in 500",
     ]);
   });
 
   test("do not delay a publication with its own timeout", () => {
     const bench = owing();
-    bench.at(375);
-    expect(bench.hears("a", { ...gossip(3), askAfterMs: 20 })).toContain("b: announce o3 in 20");
+    bench.wakeAt(375);
+    expect(bench.receive("a", { ...gossip(3), askAfterMs: 20 }).lines).toContain(
+      "b: announce o3 in 20",
+    );
   });
 
   test("cause a graft to the neighbour that had the payload first", () => {
     const bench = new Bench("abc");
-    bench.hears("a", announce(1, 1, 200));
-    bench.hears("b", announce(1, 1, 150));
-    bench.hears("c", announce(1, 1, 170));
-    expect(bench.at(150)).toEqual(["b: graft 1"]);
+    bench.receive("a", announce(1, 1, 200));
+    bench.receive("b", announce(1, 1, 150));
+    bench.receive("c", announce(1, 1, 170));
+    expect(bench.wakeAt(150).lines).toEqual(["b: graft 1"]);
   });
 });
 
 describe("a neighbour", () => {
   test("that brought the payloads and is lost is replaced at once by all others, if told to", () => {
     const bench = new Bench("abc", { replaceParent: true });
-    bench.hears("a", gossip(1));
-    for (const name of "bc") bench.hears(name, gossip(1));
+    bench.receive("a", gossip(1));
+    for (const name of "bc") bench.receive(name, gossip(1));
     expect(bench.lazy).toBe("bc");
-    bench.hears("b", announce(2));
-    expect(bench.neighbour("neighbourDown", "a")).toEqual(["b: graft", "c: graft", "b: graft 2"]);
+    bench.receive("b", announce(2));
+    expect(bench.neighbour("neighbourDown", "a").lines).toEqual([
+      "b: graft",
+      "c: graft",
+      "b: graft 2",
+    ]);
     expect([bench.eager, bench.lazy]).toEqual(["bc", ""]);
     // A neighbour that is not a parent needs no replacement.
-    expect(bench.neighbour("neighbourDown", "c")).toEqual([]);
+    expect(bench.neighbour("neighbourDown", "c").lines).toEqual([]);
   });
 
   test("that is lost is missed by the announcements alone, in the paper", () => {
     const bench = new Bench("ab");
-    bench.hears("a", gossip(1));
-    bench.hears("b", gossip(1));
-    bench.hears("b", announce(1));
-    expect(bench.neighbour("neighbourDown", "a")).toEqual([]);
+    bench.receive("a", gossip(1));
+    bench.receive("b", gossip(1));
+    bench.receive("b", announce(1));
+    expect(bench.neighbour("neighbourDown", "a").lines).toEqual([]);
   });
 });
 
 describe("a graft", () => {
   test("is answered with what is kept, and makes the link eager", () => {
     const bench = new Bench("ab");
-    bench.hears("b", PRUNE);
+    bench.receive("b", PRUNE);
     bench.publish("x");
     const wanted = { origin: "self", epoch: 1, number: 1 };
-    expect(bench.hears("b", { type: "graft", wanted, tree: "" })).toEqual(["b: gossip self1 at 1"]);
+    expect(bench.receive("b", { type: "graft", wanted, tree: "" }).lines).toEqual([
+      "b: gossip self1 at 1",
+    ]);
     expect(bench.lazy).toBe("");
   });
 
@@ -439,11 +401,11 @@ describe("a graft", () => {
     const bench = new Bench("a", { maxKept: 2 });
     for (const text of "xyz") bench.publish(text);
     const graft = (number: number): string[] => {
-      return bench.hears("a", {
+      return bench.receive("a", {
         type: "graft",
         wanted: { origin: "self", epoch: 1, number },
         tree: "",
-      });
+      }).lines;
     };
     expect(graft(1)).toEqual(["drop graftOfUnknown"]);
     expect(graft(99)).toEqual(["drop graftOfUnknown"]);
@@ -456,40 +418,46 @@ describe("with a tree for each origin", () => {
 
   test("a nearer announcer becomes the parent, so the old parent is not grafted again", () => {
     const bench = new Bench("ab", { ...each, optimizeHops: 3 });
-    bench.hears("b", announce(1, 2));
-    expect(bench.hears("a", gossip(1, 5))).toContain("a: prune of o");
-    expect(bench.hears("a", announce(2, 5))).toEqual([]);
-    expect(bench.hears("b", gossip(1, 2))).toEqual(["drop repeated"]);
+    bench.receive("b", announce(1, 2));
+    expect(bench.receive("a", gossip(1, 5)).lines).toContain("a: prune of o");
+    expect(bench.receive("a", announce(2, 5)).lines).toEqual([]);
+    expect(bench.receive("b", gossip(1, 2)).lines).toEqual(["drop repeated"]);
   });
 
   test("publications of two origins at the same moment prune nothing of each other", () => {
     const bench = new Bench("ab", each);
-    bench.hears("a", gossip(1, 1, "o"));
-    bench.hears("b", gossip(1, 1, "p"));
-    expect(bench.hears("b", gossip(1, 1, "o"))).toEqual(["drop repeated", "b: prune of o"]);
-    expect(bench.hears("a", gossip(1, 1, "p"))).toEqual(["drop repeated", "a: prune of p"]);
-    expect(bench.hears("a", gossip(2, 1, "o"))).toEqual(["delivered t o2 at 1", "b: announce o2"]);
-    expect(bench.hears("b", gossip(2, 1, "p"))).toEqual(["delivered t p2 at 1", "a: announce p2"]);
+    bench.receive("a", gossip(1, 1, "o"));
+    bench.receive("b", gossip(1, 1, "p"));
+    expect(bench.receive("b", gossip(1, 1, "o")).lines).toEqual(["drop repeated", "b: prune of o"]);
+    expect(bench.receive("a", gossip(1, 1, "p")).lines).toEqual(["drop repeated", "a: prune of p"]);
+    expect(bench.receive("a", gossip(2, 1, "o")).lines).toEqual([
+      "delivered t o2 at 1",
+      "b: announce o2",
+    ]);
+    expect(bench.receive("b", gossip(2, 1, "p")).lines).toEqual([
+      "delivered t p2 at 1",
+      "a: announce p2",
+    ]);
     expect([bench.eager, bench.lazy]).toEqual(["ab", ""]);
   });
 
   test("a parent cannot be lost to a payload that is late, nor to a prune that crossed one", () => {
     const bench = new Bench("ab", each);
-    bench.hears("a", gossip(1));
-    bench.hears("b", gossip(2));
-    expect(bench.hears("b", gossip(1))).toEqual(["drop repeated"]);
-    expect(bench.hears("b", { type: "prune", tree: "o" })).toEqual(["b: graft of o"]);
-    expect(bench.hears("a", gossip(2))).toEqual(["drop repeated", "a: prune of o"]);
+    bench.receive("a", gossip(1));
+    bench.receive("b", gossip(2));
+    expect(bench.receive("b", gossip(1)).lines).toEqual(["drop repeated"]);
+    expect(bench.receive("b", { type: "prune", tree: "o" }).lines).toEqual(["b: graft of o"]);
+    expect(bench.receive("a", gossip(2)).lines).toEqual(["drop repeated", "a: prune of o"]);
     // It was on its way when the prune was sent, and came first.
-    expect(bench.hears("a", gossip(3))).toContain("a: graft of o");
+    expect(bench.receive("a", gossip(3)).lines).toContain("a: graft of o");
   });
 
   test("a parent that is lost while copies are on their way is replaced by the next that brings one", () => {
     const bench = new Bench("abc", each);
-    bench.hears("a", gossip(1));
+    bench.receive("a", gossip(1));
     bench.neighbour("neighbourDown", "a");
-    bench.hears("b", gossip(1));
-    bench.hears("c", gossip(1));
+    bench.receive("b", gossip(1));
+    bench.receive("c", gossip(1));
     expect([bench.eager, bench.lazy]).toEqual(["b", "c"]);
   });
 
@@ -499,76 +467,85 @@ describe("with a tree for each origin", () => {
     /** In the tree of o, a is the parent, b is lazy, and c is a child. */
     function inTree(): Bench {
       const bench = new Bench("abc", { ...each, replaceParent: true });
-      for (const name of "ab") bench.hears(name, gossip(1));
+      for (const name of "ab") bench.receive(name, gossip(1));
       return bench;
     }
 
     test("is told so by the node that has lost its parent", () => {
-      expect(inTree().neighbour("neighbourDown", "a")).toEqual(["b: graft of o", "c: graft of o"]);
+      expect(inTree().neighbour("neighbourDown", "a").lines).toEqual([
+        "b: graft of o",
+        "c: graft of o",
+      ]);
     });
 
     test("makes all its links eager, once for each publication", () => {
       const bench = inTree();
-      expect(bench.hears("c", cutOff)).toEqual([]);
-      expect(bench.hears("a", cutOff)).toEqual(["b: graft of o", "c: graft of o"]);
+      expect(bench.receive("c", cutOff).lines).toEqual([]);
+      expect(bench.receive("a", cutOff).lines).toEqual(["b: graft of o", "c: graft of o"]);
       expect(bench.lazy).toBe("");
-      expect(bench.hears("a", cutOff)).toEqual([]);
+      expect(bench.receive("a", cutOff).lines).toEqual([]);
     });
 
     test("keeps a parent whose backlog is arriving", () => {
       const bench = inTree();
-      bench.hears("a", { type: "checkpoint", ticket: 1, pauseMs: 2000 });
-      expect(bench.hears("a", cutOff)).toEqual([]);
+      bench.receive("a", { type: "checkpoint", ticket: 1, pauseMs: 2000 });
+      expect(bench.receive("a", cutOff).lines).toEqual([]);
     });
 
     test("no longer borrows the tree", () => {
       const bench = inTree();
-      bench.hears("a", cutOff);
-      expect(bench.publish("x")).toContain("a: gossip self1 at 1");
+      bench.receive("a", cutOff);
+      expect(bench.publish("x").lines).toContain("a: gossip self1 at 1");
     });
   });
 
   test("what a parent announces is asked for at once: no payload of it is on its way", () => {
     const bench = new Bench("ab", each);
-    bench.hears("a", gossip(1));
-    expect(bench.hears("b", announce(2))).toEqual([]);
-    expect(bench.hears("a", announce(3))).toEqual(["a: graft 3 of o"]);
+    bench.receive("a", gossip(1));
+    expect(bench.receive("b", announce(2)).lines).toEqual([]);
+    expect(bench.receive("a", announce(3)).lines).toEqual(["a: graft 3 of o"]);
   });
 
   test("a node that publishes now and then uses the tree of one that publishes often", () => {
     const bench = new Bench("ab", each);
-    bench.hears("a", gossip(1));
-    bench.hears("b", gossip(1));
+    bench.receive("a", gossip(1));
+    bench.receive("b", gossip(1));
     for (let i = 1; i <= 8; i++) {
       const sent = [`a: gossip self${i} at 1 of o`, `b: announce self${i}`];
-      expect(bench.publish("x").slice(1)).toEqual(sent);
+      expect(bench.publish("x").lines.slice(1)).toEqual(sent);
     }
-    expect(bench.publish("x").slice(1)).toEqual(["a: gossip self9 at 1", "b: gossip self9 at 1"]);
+    expect(bench.publish("x").lines.slice(1)).toEqual([
+      "a: gossip self9 at 1",
+      "b: gossip self9 at 1",
+    ]);
     // Only its owner's publications change a tree.
-    bench.hears("a", gossip(1, 1, "p", "o"));
-    expect(bench.hears("b", gossip(1, 1, "p", "o"))).toEqual(["drop repeated"]);
+    bench.receive("a", gossip(1, 1, "p", "o"));
+    expect(bench.receive("b", gossip(1, 1, "p", "o")).lines).toEqual(["drop repeated"]);
   });
 
   test("a tree that only fetched publications have used is not borrowed", () => {
     const bench = new Bench("ab", each);
-    for (const name of "ab") bench.hears(name, { ...gossip(1), ageMs: 16 });
-    expect(bench.publish("x").slice(1)).toEqual(["a: gossip self1 at 1", "b: gossip self1 at 1"]);
+    for (const name of "ab") bench.receive(name, { ...gossip(1), ageMs: 16 });
+    expect(bench.publish("x").lines.slice(1)).toEqual([
+      "a: gossip self1 at 1",
+      "b: gossip self1 at 1",
+    ]);
   });
 
   test("a prune or graft that names no tree applies to all trees", () => {
     const bench = new Bench("ab", each);
-    bench.hears("a", gossip(1, 1, "o"));
-    bench.hears("a", gossip(1, 1, "p"));
-    bench.hears("b", PRUNE);
+    bench.receive("a", gossip(1, 1, "o"));
+    bench.receive("a", gossip(1, 1, "p"));
+    bench.receive("b", PRUNE);
     expect(bench.lazy).toBe("b");
-    bench.hears("b", GRAFT);
+    bench.receive("b", GRAFT);
     expect(bench.lazy).toBe("");
   });
 });
 
 test("a neighbour that comes back begins as eager", () => {
   const bench = new Bench("ab");
-  bench.hears("b", PRUNE);
+  bench.receive("b", PRUNE);
   bench.neighbour("neighbourDown", "b");
   bench.neighbour("neighbourUp", "b");
   expect([bench.eager, bench.lazy]).toEqual(["ab", ""]);
@@ -579,7 +556,7 @@ test("what is kept is bounded by bytes, too", () => {
   for (let i = 0; i < 10; i++) bench.publish("x".repeat(300));
   const answers = Array.from({ length: 10 }, (_, i) => {
     const wanted = { origin: "self", epoch: 1, number: i + 1 };
-    return bench.hears("a", { type: "graft", wanted, tree: "" }).join("");
+    return bench.receive("a", { type: "graft", wanted, tree: "" }).lines.join("");
   });
   expect(answers.filter((answer) => answer.includes("gossip"))).toHaveLength(2);
 });

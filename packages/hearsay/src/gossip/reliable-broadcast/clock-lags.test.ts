@@ -11,7 +11,7 @@ describe("a node whose clock jumps", () => {
   test("tells the peer its latest stamp at once, and adds later jumps to the lag", () => {
     const node = new ScriptedNode();
     node.gossip("p", 1, START - 7);
-    const outputs = node.receive(summaryOf({ time: START + HOUR, isFinal: true }));
+    const outputs = node.hear(summaryOf({ time: START + HOUR, isFinal: true }));
     expect(outputs.only("summary").lags).toEqual([{ stamp: START - 7, ticks: HOUR }]);
     node.seedAnswers(START + HOUR + 100);
     expect(node.summary().lags).toEqual([{ stamp: START - 7, ticks: HOUR + 100 }]);
@@ -41,7 +41,7 @@ describe("a node that knows only the time after a jump", () => {
   test("reports the evicted messages since its start, and passes on the lag", () => {
     const node = newcomer();
     node.gossip("p", 6, START + 500);
-    node.receive(lagOf(START + 500));
+    node.hear(lagOf(START + 500));
     const marks = [markOf(1, 2, START - 100), markOf(3, 5, START + 1)];
     node.offer([rowOf("p", [1, 6], START + 500, ...marks)]);
     expect(node.runUntil(30_000).missed).toEqual(["3 of p"]);
@@ -50,9 +50,9 @@ describe("a node that knows only the time after a jump", () => {
 
   test("reports a stored tally that turns out to reach beyond its start", () => {
     const node = newcomer();
-    node.receive(summaryOf({ horizon: START + 1, old: { count: 1, hash: 1 } }));
+    node.hear(summaryOf({ horizon: START + 1, old: { count: 1, hash: 1 } }));
     node.runUntil(20_000);
-    expect(node.receive(lagOf(START + 500)).missed).toEqual(["some of anyone"]);
+    expect(node.hear(lagOf(START + 500)).missed).toEqual(["some of anyone"]);
   });
 
   test.for([
@@ -60,7 +60,7 @@ describe("a node that knows only the time after a jump", () => {
     ["in the future", START + 1001],
   ] as const)("keeps its start if the message of the lag was published %s", ([, stamp]) => {
     const node = newcomer();
-    node.receive(lagOf(stamp));
+    node.hear(lagOf(stamp));
     expect(node.summary().startStamp).toBe(START + HOUR);
   });
 });

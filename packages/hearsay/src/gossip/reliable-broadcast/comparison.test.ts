@@ -1,7 +1,7 @@
 /** Both sides of the comparison of ranges, and what a whole comparison costs. */
 import { describe, expect, test } from "vitest";
+import type { Sent } from "../../core/composition/test/outputs.ts";
 import { POSITIONS_PER_STAMP } from "./publisher-record.ts";
-import type { Outputs, Sent } from "./test/outputs.ts";
 import { messageOf, rowOf, ScriptedNode, START, summaryOf, upTo } from "./test/scripted-node.ts";
 import type { Setup } from "./test/scripted-node.ts";
 import type { Differences, PublisherRow, RangeTally, ReliableMessage } from "./wire.ts";
@@ -29,22 +29,24 @@ function ask(
   horizon = 0,
   cutoff = START,
 ): Differences {
-  return node.receive({ type: "compare", ticket: 2, horizon, cutoff, ranges }).only("differences");
+  return node.hear({ type: "compare", ticket: 2, horizon, cutoff, ranges }).only("differences");
 }
+
+type Question = Sent<ReliableMessage, "compare">;
 
 function reply(
   node: ScriptedNode,
-  { ticket, to }: Sent<"compare">,
+  { ticket, to }: Question,
   rows: PublisherRow[] = [],
   parts: readonly RangeTally[] = [],
-): Outputs {
-  return node.receive({ type: "differences", ticket, rows, parts }, to);
+): ScriptedNode {
+  return node.hear({ type: "differences", ticket, rows, parts }, to);
 }
 
 /** A node with links to "a", "b" and "c", which has asked "a" its first question. */
-function comparing(setup?: Setup): [ScriptedNode, Sent<"compare">] {
+function comparing(setup?: Setup): [ScriptedNode, Question] {
   const node = new ScriptedNode({ linked: ["a", "b", "c"], ...setup });
-  return [node, node.receive(summaryOf()).only("compare")];
+  return [node, node.hear(summaryOf()).only("compare")];
 }
 
 const stampsOf = ({ rows }: Differences) => rows.map(({ stamp }) => stamp);
@@ -57,7 +59,7 @@ describe("the asking node", () => {
     [520, [0, 1, 7, 56, 448, 8]],
   ] as const)("with %i publishers covers the period with ranges of %j", ([count, counts]) => {
     const { ranges } = nodeWith(upTo(count + 3))
-      .receive(summaryOf({ horizon: 3 }))
+      .hear(summaryOf({ horizon: 3 }))
       .only("compare");
     const { from, to } = range(4, START, 0);
     expect(countsOf(ranges)).toEqual(counts);
@@ -66,13 +68,13 @@ describe("the asking node", () => {
 
   test("opens a link first, and asks once", () => {
     const node = new ScriptedNode({ linked: [] });
-    expect(node.receive(summaryOf({ isFinal: true })).all).toMatchObject([
+    expect(node.hear(summaryOf({ isFinal: true })).effects).toMatchObject([
       { type: "link", to: "a" },
     ]);
     expect(node.linkUp("a").sent("compare")).toHaveLength(1);
-    expect(node.linkUp("a").all).toEqual([]);
+    expect(node.linkUp("a").effects).toEqual([]);
     node.runUntil(1500);
-    expect(node.receive(summaryOf()).sent("compare")).toEqual([]);
+    expect(node.hear(summaryOf()).sent("compare")).toEqual([]);
   });
 
   test.for([false, true])(
@@ -82,7 +84,7 @@ describe("the asking node", () => {
       node.gossip("p");
       node.gossip("q");
       node.receiving = isBusy ? ["b"] : [];
-      expect(reply(node, question, [rowOf("p", [1, 3]), rowOf("q")]).all).toMatchObject([
+      expect(reply(node, question, [rowOf("p", [1, 3]), rowOf("q")]).effects).toMatchObject([
         {
           message: {
             type: "fetch",
@@ -99,7 +101,7 @@ describe("the asking node", () => {
     const [node, question] = comparing();
     const { ticket } = reply(node, question, [rowOf("p")], [range(1, 9, 5)]).only("fetch");
     expect(node.fetched([messageOf("p")], ticket, false).sent("compare")).toEqual([]);
-    expect(node.fetched([], ticket + 1).all).toEqual([]);
+    expect(node.fetched([], ticket + 1).effects).toEqual([]);
     expect(node.fetched([], ticket).only("compare").ranges).toEqual([
       { ...range(1, 9, 0), hash: 0 },
     ]);
@@ -108,7 +110,7 @@ describe("the asking node", () => {
   test("asks only about the parts that differ", () => {
     const node = nodeWith(upTo(15));
     const { parts } = ask(nodeWith(upTo(16)), [range(1, 16, 15)]);
-    const { ranges } = reply(node, node.receive(summaryOf()).only("compare"), [], parts).only(
+    const { ranges } = reply(node, node.hear(summaryOf()).only("compare"), [], parts).only(
       "compare",
     );
     expect(ranges).toMatchObject([{ from: parts[7]!.from, count: 1 }]);
@@ -135,22 +137,22 @@ describe("the asking node", () => {
   test("compares with linked peers in turn, and skips a peer without a link", () => {
     const [node, question] = comparing();
     for (const peer of ["unlinked", "b", "c"]) {
-      expect(node.receive(summaryOf({ isFinal: true, horizon: 5 }), peer).all).toEqual([]);
+      expect(node.hear(summaryOf({ isFinal: true, horizon: 5 }), peer).effects).toEqual([]);
     }
     expect(reply(node, question).only("compare")).toMatchObject({ to: "b", horizon: 5 });
     const last = node.linkDown("b").only("compare");
     expect(last.to).toBe("c");
-    expect(reply(node, last).all).toEqual([]);
+    expect(reply(node, last).effects).toEqual([]);
   });
 
   test("forgets a waiting peer whose link fails", () => {
     const [node, question] = comparing();
-    node.receive(summaryOf(), "b");
+    node.hear(summaryOf(), "b");
     node.linkDown("b");
-    expect(reply(node, question).all).toEqual([]);
+    expect(reply(node, question).effects).toEqual([]);
   });
 
-  test.for<[string, number, (node: ScriptedNode, question: Sent<"compare">) => unknown]>([
+  test.for<[string, number, (node: ScriptedNode, question: Question) => unknown]>([
     ["the question", 1000, () => {}],
     ["an answer", 2000, (node, question) => reply(node, question, [rowOf("p")])],
     ["a page of messages", 2000, (node) => node.fetched([], 0, false)],
@@ -161,18 +163,18 @@ describe("the asking node", () => {
       node.runUntil(500);
       act(node, question);
       node.runUntil(at - 1);
-      expect(node.receive(summaryOf(), "b").sent("compare")).toEqual([]);
+      expect(node.hear(summaryOf(), "b").sent("compare")).toEqual([]);
       node.runUntil(at);
       node.receiving = ["c"];
-      expect(node.receive(summaryOf(), "b").sent("compare")).toHaveLength(1);
+      expect(node.hear(summaryOf(), "b").sent("compare")).toHaveLength(1);
     },
   );
 
   test("abandons a comparison after ten seconds of silence, and begins with the next waiting peer", () => {
     const [node, question] = comparing();
-    for (const peer of ["b", "c"]) node.receive(summaryOf(), peer);
+    for (const peer of ["b", "c"]) node.hear(summaryOf(), peer);
     node.runUntil(1000);
-    expect(node.receive(summaryOf(), "b").sent("compare")).toHaveLength(1);
+    expect(node.hear(summaryOf(), "b").sent("compare")).toHaveLength(1);
     node.receiving = ["c"];
     expect(node.runUntil(10_000).schedule("compare")).toEqual(["c at 10000"]);
     expect(reply(node, question).drops).toEqual(["lateReply"]);
@@ -182,22 +184,22 @@ describe("the asking node", () => {
     const [node, question] = comparing();
     node.receiving = ["a"];
     node.runUntil(20_000);
-    expect(node.receive(summaryOf(), "b").sent("compare")).toEqual([]);
+    expect(node.hear(summaryOf(), "b").sent("compare")).toEqual([]);
     expect(reply(node, question).drops).toEqual([]);
   });
 
   test("ends its running and waiting comparisons at shutdown", () => {
     const [node, question] = comparing();
-    node.receive(summaryOf(), "b");
+    node.hear(summaryOf(), "b");
     node.close();
     expect(reply(node, question).drops).toEqual(["lateReply"]);
-    expect(node.linkDown("a").all).toEqual([]);
+    expect(node.linkDown("a").effects).toEqual([]);
   });
 });
 
 describe("the answering node", () => {
   test("says nothing about ranges that are equal, or in which it has nothing", () => {
-    const { ranges } = nodeWith(upTo(20)).receive(summaryOf()).only("compare");
+    const { ranges } = nodeWith(upTo(20)).hear(summaryOf()).only("compare");
     expect(ask(nodeWith(upTo(20)), [...ranges, range(30, 40, 5)])).toMatchObject({
       ticket: 2,
       rows: [],
@@ -263,12 +265,12 @@ test.for([
   ({ has, frameBytes, maxRoundTrips }) => {
     const node = nodeWith(upTo(100).filter(has), { frameBytes });
     const peer = nodeWith(upTo(100), { frameBytes, origin: "a" });
-    const questions: ReliableMessage[] = node.receive(peer.summary()).sent("compare");
+    const questions: ReliableMessage[] = node.hear(peer.summary()).sent("compare");
     for (const question of questions) {
       expect(questions.length).toBeLessThanOrEqual(maxRoundTrips);
-      const answers = peer.receive(question);
+      const answers = peer.hear(question);
       for (const answer of [...answers.sent("differences"), ...answers.sent("fetched")]) {
-        const outputs = node.receive(answer);
+        const outputs = node.hear(answer);
         expect(outputs.drops).toEqual([]);
         questions.push(...outputs.sent("compare"), ...outputs.sent("fetch"));
       }

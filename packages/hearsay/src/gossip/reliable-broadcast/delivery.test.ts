@@ -64,7 +64,7 @@ describe("a node's own message", () => {
     const node = new ScriptedNode({ isJoining: true });
     node.publish();
     expect(node.gossip("p", 1, START + 300).spread).toEqual([]);
-    expect(node.receive(summaryOf({ time: START + 500 })).spread).toMatchObject([
+    expect(node.hear(summaryOf({ time: START + 500 })).spread).toMatchObject([
       { stamp: START + 500 },
     ]);
   });
@@ -216,9 +216,17 @@ describe("a fetched message", () => {
       isLast: true,
       messages: [messageOf("p")],
     } as const;
-    expect(node.receive(message, "a", "datagram").all).toMatchObject([{ reason: "misplacedType" }]);
+    expect(node.hear(message, "a", "datagram").effects).toMatchObject([
+      { reason: "misplacedType" },
+    ]);
     const from = node.addressOf("b");
-    const { all } = node.handle({ type: "message", message, from, peer: NO_PEER, carrier: "link" });
+    const { effects: all } = node.input({
+      type: "message",
+      message,
+      from,
+      peer: NO_PEER,
+      carrier: "link",
+    });
     expect(all).toMatchObject([{ reason: "stranger" }]);
   });
 });

@@ -53,7 +53,7 @@ describe("while the application does not wait, a node", () => {
     expect(node.runUntil(5999).peersOf("link")).toEqual([]);
     expect(node.runUntil(6000).peersOf("link")).toEqual(["a"]);
     node.linkDown("a", "refused");
-    expect(node.runUntil(7999).all).toEqual([]);
+    expect(node.runUntil(7999).effects).toEqual([]);
   });
 
   test("makes its next offer in the next round, and not when a receipt arrives", () => {
@@ -116,7 +116,7 @@ describe("while the application waits, a node", () => {
     const node = publisher();
     const offers = [node.confirm().only("offer")];
     while (node.now < 1000) {
-      expect(node.answer(offers.at(-1)!, LACKS_SOME).all).toEqual([]);
+      expect(node.answer(offers.at(-1)!, LACKS_SOME).effects).toEqual([]);
       offers.push(node.runUntil(node.machine.deadline).only("offer"));
     }
     expect(offers.map(({ at }) => at)).toEqual([0, 20, 60, 140, 300, 550, 800, 1050]);
@@ -167,7 +167,7 @@ describe("while the application waits, a node", () => {
   test("makes no empty offer on a link that comes up after the confirmation", () => {
     const node = publisher({ view: ["a", "b"], linked: ["a"] });
     node.answer(node.confirm().only("offer"));
-    expect(node.linkUp("b").all).toEqual([]);
+    expect(node.linkUp("b").effects).toEqual([]);
     node.publish();
     expect(node.confirm().schedule("offer")).toEqual(["a at 0", "b at 0"]);
   });
@@ -195,7 +195,7 @@ describe("a receipt", () => {
     node.publish();
     expect(node.answer(second!).eventTypes).toEqual(["publicationsConfirmed"]);
     expect(node.answer(second!).drops).toEqual(["lateReply"]);
-    expect(node.answer(first!).all).toEqual([]);
+    expect(node.answer(first!).effects).toEqual([]);
     expect(node.confirm().sent("offer")[0]?.rows).toEqual([rowOf("self", [2, 2])]);
   });
 
@@ -260,7 +260,7 @@ describe("a closing node", () => {
     const node = publisher({ linked: [], remembered: ["far"] });
     node.close();
     node.linkDown("a", "refused");
-    expect(node.runUntil(0).all).toMatchObject([{ type: "link", to: "far" }]);
+    expect(node.runUntil(0).effects).toMatchObject([{ type: "link", to: "far" }]);
     node.linkDown("far", "refused");
     expect(node.runUntil(0).eventTypes).toEqual(["handedOver"]);
   });
@@ -283,7 +283,7 @@ describe("a closing node", () => {
       node.linkDown("seed2", "refused");
       node.linkDown(name, reason);
       const next = hasExited ? { event: { type: "handedOver" } } : { type: "link", to: name };
-      expect(node.runUntil(20).all).toMatchObject([next]);
+      expect(node.runUntil(20).effects).toMatchObject([next]);
     },
   );
 
@@ -291,7 +291,7 @@ describe("a closing node", () => {
     const node = publisher();
     node.close();
     node.linkDown("a", "malformed");
-    expect(node.runUntil(20).all).toMatchObject([{ type: "link", to: "a" }]);
+    expect(node.runUntil(20).effects).toMatchObject([{ type: "link", to: "a" }]);
   });
 
   test("waits while a seed has neither answered nor refused", () => {
@@ -322,9 +322,9 @@ describe("a closing node", () => {
 
 describe("a peer that has exited", () => {
   test("is dialed again only for a flush or at shutdown", () => {
-    expect(lastNode().confirm().all).toMatchObject([{ event: { type: "noPeerLeft" } }]);
-    expect(lastNode().flush().all).toMatchObject([{ type: "link" }]);
-    expect(lastNode().close().all).toMatchObject([{ type: "link" }]);
+    expect(lastNode().confirm().effects).toMatchObject([{ event: { type: "noPeerLeft" } }]);
+    expect(lastNode().flush().effects).toMatchObject([{ type: "link" }]);
+    expect(lastNode().close().effects).toMatchObject([{ type: "link" }]);
   });
 
   test.for<[string, (node: ScriptedNode) => unknown]>([
@@ -362,6 +362,6 @@ test.for([
     const node = publisher({ view: [], linked: ["a"] });
     node.runUntil(ageMs);
     const { unconfirmedSince } = node.neighbourUp("a").only("offer");
-    expect(node.receive(summaryOf({ lostUntil: unconfirmedSince })).missed).toEqual(missed);
+    expect(node.hear(summaryOf({ lostUntil: unconfirmedSince })).missed).toEqual(missed);
   },
 );

@@ -7,15 +7,15 @@ import { rowOf, ScriptedNode, START, summaryOf, upTo } from "./test/scripted-nod
 function dialing(): ScriptedNode {
   const node = new ScriptedNode({ linked: [], frameBytes: 256 });
   node.inner.at(100, (effects) => {
-    effects.link(node.idOf("a"));
-    effects.unlink(node.idOf("a"));
+    effects.link(node.peer("a"));
+    effects.unlink(node.peer("a"));
   });
-  expect(node.runUntil(100).all).toMatchObject([{ type: "link", to: "a" }]);
+  expect(node.runUntil(100).effects).toMatchObject([{ type: "link", to: "a" }]);
   return node;
 }
 
 function releasesUntil(node: ScriptedNode, end: number): number[] {
-  return node.runUntil(end).all.flatMap(({ type, at }) => (type === "unlink" ? at : []));
+  return node.runUntil(end).effects.flatMap(({ type, at }) => (type === "unlink" ? at : []));
 }
 
 test.for([
@@ -33,20 +33,16 @@ test.for<[string, number[], (node: ScriptedNode) => unknown]>([
   [
     "a datagram does not extend a lease",
     [4000],
-    (node) => node.receive(summaryOf({ recent: NO_TALLY }), "a", "datagram"),
+    (node) => node.hear(summaryOf({ recent: NO_TALLY }), "a", "datagram"),
   ],
   ["a message on the link extends a lease", [6000], (node) => node.gossip("p")],
   ["a drained link extends a lease", [6000], (node) => node.linkFree("a")],
   [
     "another request extends a lease",
     [6000],
-    (node) => node.inner.at(3000, (effects) => effects.link(node.idOf("a"))),
+    (node) => node.inner.at(3000, (effects) => effects.link(node.peer("a"))),
   ],
-  [
-    "a comparison holds a link until it is abandoned",
-    [14_000],
-    (node) => node.receive(summaryOf()),
-  ],
+  ["a comparison holds a link until it is abandoned", [14_000], (node) => node.hear(summaryOf())],
   ["a fetch for an offer holds a link", [], (node) => node.offer([rowOf("p")], { fetches: true })],
   ["an arriving message holds its link", [], (node) => (node.receiving = ["a"])],
   ["an arriving message holds no other link", [4000], (node) => (node.receiving = ["b"])],

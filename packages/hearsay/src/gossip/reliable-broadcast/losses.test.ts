@@ -135,7 +135,7 @@ test("a possible loss in a summary is passed on, and one report covers all messa
   const node = new ScriptedNode();
   node.runUntil(1000);
   const reports = [-1, 0, 100, 101, 50].map(
-    (ticks) => node.receive(summaryOf({ lostUntil: START + ticks })).missed.length,
+    (ticks) => node.hear(summaryOf({ lostUntil: START + ticks })).missed.length,
   );
   expect(reports).toEqual([0, 1, 0, 1, 0]);
   expect(node.summary().lostUntil).toBe(START + 101);

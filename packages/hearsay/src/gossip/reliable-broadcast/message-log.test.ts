@@ -226,7 +226,7 @@ describe("up to a cutoff", () => {
       node.gossip("p", 2, START);
       expect(node.machine.log.summary(10, cutoff).old?.count).toBe(count);
       const older = summaryOf({ horizon: 10, cutoff, recent: NO_TALLY, startStamp: 1 });
-      const { all } = node.receive(older);
+      const { effects: all } = node.hear(older);
       expect(all).toHaveLength(count === undefined ? 0 : 1);
     },
   );

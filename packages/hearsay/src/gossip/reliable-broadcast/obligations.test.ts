@@ -28,7 +28,7 @@ describe("an offer", () => {
   test("is not confirmed if one message is missing, and then obliges the node to nothing", () => {
     const node = new ScriptedNode();
     node.gossip("p");
-    expect(node.offer([rowOf("p"), rowOf("q")]).all).toMatchObject([
+    expect(node.offer([rowOf("p"), rowOf("q")]).effects).toMatchObject([
       { message: { type: "receipt", isConfirmed: false, hasAll: false } },
     ]);
     expect(node.close().eventTypes).toEqual(["handedOver"]);
@@ -48,7 +48,7 @@ describe("an offer", () => {
       ticket: 7,
       isConfirmed: true,
     });
-    expect(node.fetched([], fetch.ticket).all).toEqual([]);
+    expect(node.fetched([], fetch.ticket).effects).toEqual([]);
   });
 
   test("is not confirmed if the peer leaves a large message out because a link is busy", () => {
@@ -73,8 +73,8 @@ describe("an offer", () => {
   test("never fetches with the ticket of a comparison", () => {
     const node = new ScriptedNode();
     const tickets = [1, 2, 3].flatMap(() => {
-      const { ticket } = node.receive(summaryOf()).only("compare");
-      node.receive({ type: "differences", ticket, parts: [], rows: [] });
+      const { ticket } = node.hear(summaryOf()).only("compare");
+      node.hear({ type: "differences", ticket, parts: [], rows: [] });
       return [ticket, node.offer([rowOf("p")], { fetches: true }).only("fetch").ticket];
     });
     expect(new Set(tickets).size).toBe(6);
@@ -91,7 +91,7 @@ describe("an offer", () => {
     const node = agedNode();
     const offerSince = (stamp: number) =>
       node.offer([rowOf("p", [1, 1], stamp)], { unconfirmedSince: stamp, fetches: true });
-    expect(offerSince(HORIZON + 1).all).toMatchObject([{ message: { type: "fetch" } }]);
+    expect(offerSince(HORIZON + 1).effects).toMatchObject([{ message: { type: "fetch" } }]);
     const outputs = offerSince(HORIZON);
     expect([outputs.missed, outputs.only("receipt").isConfirmed]).toEqual([["some of p"], true]);
     expect(node.summary().lostUntil).toBe(HORIZON);
@@ -179,7 +179,7 @@ describe("confirmed messages", () => {
     ({ at, change, isOwed }) => {
       const node = witness();
       node.runUntil(at);
-      node.receive({ ...node.summary(), ...change });
+      node.hear({ ...node.summary(), ...change });
       expect(node.close().eventTypes).toEqual(isOwed ? [] : ["handedOver"]);
     },
   );
@@ -196,7 +196,7 @@ describe("confirmed messages", () => {
     node.offer([rowOf("p")]);
     node.seedAnswers(START + 360_000);
     node.runUntil(at);
-    node.receive(node.summary());
+    node.hear(node.summary());
     expect(node.close().eventTypes).toEqual(isOwed ? [] : ["handedOver"]);
   });
 
@@ -212,7 +212,7 @@ describe("confirmed messages", () => {
     }
     node.fetched([messageOf("p", 1, START, 60_000)]);
     node.offer([rowOf("p")]);
-    node.receive(node.summary());
+    node.hear(node.summary());
     expect(node.close().eventTypes).toEqual(isOwed ? [] : ["handedOver"]);
   });
 

@@ -22,13 +22,13 @@ describe("a node sends a summary", () => {
   test.for<[string, (node: ScriptedNode, equal: SummaryMessage) => unknown]>([
     ["a message", (node) => node.publish()],
     ["a new neighbour", (node) => node.neighbourUp("b")],
-    ["a difference", (node, equal) => node.receive({ ...equal, isFinal: true })],
-    ["a loss", (node, equal) => node.receive({ ...equal, lostUntil: START + 1 })],
+    ["a difference", (node, equal) => node.hear({ ...equal, isFinal: true })],
+    ["a loss", (node, equal) => node.hear({ ...equal, lostUntil: START + 1 })],
   ])("on a link every 20 s while nothing changes, and in each round after %s", ([, change]) => {
     const node = new ScriptedNode();
     const equal = node.summary();
     node.runUntil(60_000);
-    node.receive(equal);
+    node.hear(equal);
     expect(node.runUntil(120_000).schedule("summary")).toHaveLength(3);
     change(node, equal);
     expect(node.runUntil(128_000).schedule("summary")).toHaveLength(4);
@@ -47,7 +47,7 @@ describe("a node sends a summary", () => {
     node.gossip("p", 1, START);
     node.gossip("q", 1, START + 1);
     const message = { ...summaryOf({ time: START + 200 }), recent: { count: 1 } };
-    expect(node.runUntil(2000).all).toMatchObject([{ type, message }]);
+    expect(node.runUntil(2000).effects).toMatchObject([{ type, message }]);
   });
 
   test("with the latest messages to a new neighbour of its own overlay", () => {
@@ -58,9 +58,9 @@ describe("a node sends a summary", () => {
       cutoff: START,
       recent: { count: 1 },
     });
-    expect(node.neighbourUp("b", "another").all).toEqual([]);
-    const signal = { type: "neighbourDown", peer: node.idOf("b"), overlay: "hyparview" } as const;
-    expect(node.handle({ type: "signal", signal }).all).toEqual([]);
+    expect(node.neighbourUp("b", "another").effects).toEqual([]);
+    const signal = { type: "neighbourDown", peer: node.peer("b"), overlay: "hyparview" } as const;
+    expect(node.input({ type: "signal", signal }).effects).toEqual([]);
   });
 
   test("to a random seed after four quiet rounds, and holds no reference to the seed", () => {
@@ -86,14 +86,16 @@ describe("a node sends a summary", () => {
     ([ageMs, at]) => {
       const node = new ScriptedNode({ hasDatagrams: true, view: [], remembered: ["seed"] });
       node.runUntil(8000);
-      node.receive(summaryOf({ startStamp: START - ageMs / 10, recent: NO_TALLY }));
+      node.hear(summaryOf({ startStamp: START - ageMs / 10, recent: NO_TALLY }));
       expect(node.runUntil(at).schedule("summary")).toEqual([`seed at ${at}`]);
     },
   );
 
   test("to no seed if it knows none, or if its overlay has links", () => {
-    expect(new ScriptedNode({ view: [], hasDatagrams: true }).runUntil(12_000).all).toEqual([]);
-    expect(new ScriptedNode({ view: [], remembered: ["seed"] }).runUntil(12_000).all).toEqual([]);
+    expect(new ScriptedNode({ view: [], hasDatagrams: true }).runUntil(12_000).effects).toEqual([]);
+    expect(new ScriptedNode({ view: [], remembered: ["seed"] }).runUntil(12_000).effects).toEqual(
+      [],
+    );
   });
 });
 
@@ -101,28 +103,28 @@ test("a node accepts 16 summaries in datagrams in each round, and any number on 
   const node = new ScriptedNode({ hasDatagrams: true });
   for (const time of [0, 2000]) {
     node.runUntil(time);
-    expect(upTo(17).flatMap(() => node.receive(summaryOf(), "a", "datagram").drops)).toEqual([
+    expect(upTo(17).flatMap(() => node.hear(summaryOf(), "a", "datagram").drops)).toEqual([
       "tooManyDigests",
     ]);
-    expect(node.receive(summaryOf()).drops).toEqual([]);
+    expect(node.hear(summaryOf()).drops).toEqual([]);
   }
 });
 
 describe("a peer's summary", () => {
   test("causes nothing if it is equal, in whichever order the messages have arrived", () => {
-    expect(agedNode([1, 2, 3]).receive(agedNode([3, 1, 2]).summary()).all).toEqual([]);
+    expect(agedNode([1, 2, 3]).hear(agedNode([3, 1, 2]).summary()).effects).toEqual([]);
   });
 
   test("that differs gets a final answer for the same period, and begins a comparison", () => {
     const period = { horizon: 5, cutoff: START - 5 };
-    const outputs = new ScriptedNode().receive(summaryOf(period));
+    const outputs = new ScriptedNode().hear(summaryOf(period));
     expect(outputs.only("summary")).toMatchObject({ ...period, isFinal: true });
     expect(outputs.only("summary").old).toBeUndefined();
     expect(outputs.only("compare")).toMatchObject(period);
   });
 
   test("that is final gets no answer", () => {
-    expect(new ScriptedNode().receive(summaryOf({ isFinal: true })).all).toMatchObject([
+    expect(new ScriptedNode().hear(summaryOf({ isFinal: true })).effects).toMatchObject([
       { message: { type: "compare" } },
     ]);
   });
@@ -131,9 +133,9 @@ describe("a peer's summary", () => {
     const node = new ScriptedNode();
     node.publish();
     const answer = [{ message: { type: "summary" } }];
-    expect(node.receive(summaryOf({ recent: NO_TALLY })).all).toMatchObject(answer);
+    expect(node.hear(summaryOf({ recent: NO_TALLY })).effects).toMatchObject(answer);
     node.close();
-    expect(node.receive(summaryOf()).all).toMatchObject(answer);
+    expect(node.hear(summaryOf()).effects).toMatchObject(answer);
   });
 
   test.for([
@@ -143,19 +145,19 @@ describe("a peer's summary", () => {
     "with an earlier horizon is only answered with the node's horizon (cutoff %i)",
     ([theirs, cutoff]) => {
       expect(
-        agedNode().receive(summaryOf({ horizon: HORIZON - 1, cutoff: theirs })).all,
+        agedNode().hear(summaryOf({ horizon: HORIZON - 1, cutoff: theirs })).effects,
       ).toMatchObject([{ message: { type: "summary", horizon: HORIZON, cutoff, isFinal: false } }]);
     },
   );
 
   test("with a later horizon is equal if the node still remembers what the peer has forgotten", () => {
-    expect(agedNode([1], { maxOrigins: 2 }).receive(agedNode().summary()).all).toEqual([]);
+    expect(agedNode([1], { maxOrigins: 2 }).hear(agedNode().summary()).effects).toEqual([]);
   });
 
   test("passes on the peer's earlier start if both nodes have the same publishers, and at least one", () => {
     const node = new ScriptedNode();
     const startAfter = (startStamp: number) => {
-      node.receive({ ...node.summary(), startStamp });
+      node.hear({ ...node.summary(), startStamp });
       return node.summary().startStamp;
     };
     expect(startAfter(5)).toBe(START);
@@ -167,17 +169,17 @@ describe("a peer's summary", () => {
 describe("if only the forgotten messages differ", () => {
   test("the node with fewer lets the peer check its tally, and then reports and takes the peer's", () => {
     const [node, peer] = [agedNode([]), agedNode([1, 2])];
-    const question = node.receive(peer.summary());
-    const answer = peer.receive(question.only("summary"));
+    const question = node.hear(peer.summary());
+    const answer = peer.hear(question.only("summary"));
     expect([question.missed, answer.missed]).toEqual([[], []]);
     expect([question, answer].map((one) => one.only("summary").isFinal)).toEqual([false, true]);
-    expect(node.receive(answer.only("summary")).missed).toEqual(["some of anyone"]);
+    expect(node.hear(answer.only("summary")).missed).toEqual(["some of anyone"]);
     expect(node.summary()).toEqual(peer.summary());
   });
 
   test("the node with fewer gives up all messages up to the peer's horizon", () => {
     const [node, peer] = [agedNode([1], { maxOrigins: 2 }), agedNode([1, 2])];
-    node.receive({ ...peer.summary(), isFinal: true });
+    node.hear({ ...peer.summary(), isFinal: true });
     expect(node.summary()).toEqual(peer.summary());
     expect(node.kept("old", "recent")).toBe("recent1");
     expect(node.gossip("recent", 2, HORIZON).delivered).toEqual([]);
@@ -189,7 +191,7 @@ describe("if only the forgotten messages differ", () => {
   ] as const)(
     "an unknown smaller tally is a loss for all nodes, unless it is a newcomer's (start %i)",
     ([startStamp, missed, lostUntil]) => {
-      const outputs = agedNode([1, 2]).receive({ ...agedNode([3]).summary(), startStamp });
+      const outputs = agedNode([1, 2]).hear({ ...agedNode([3]).summary(), startStamp });
       expect(outputs.missed).toEqual(missed);
       expect(outputs.only("summary")).toMatchObject({ lostUntil, isFinal: true });
     },
@@ -203,7 +205,7 @@ describe("if only the forgotten messages differ", () => {
     ([horizon, lostUntil]) => {
       const node = new ScriptedNode();
       const tell = (count: number) =>
-        node.receive(
+        node.hear(
           summaryOf({
             horizon,
             recent: NO_TALLY,
@@ -220,20 +222,20 @@ describe("if only the forgotten messages differ", () => {
   test("a newcomer's unknown smaller tally is a loss if the newcomer has the later horizon", () => {
     const summary = { ...agedNode([3]).summary(), startStamp: HORIZON + 1 };
     const node = agedNode([1, 2], { maxOrigins: 2 });
-    expect(node.receive(summary).missed).toEqual(["some of anyone"]);
+    expect(node.hear(summary).missed).toEqual(["some of anyone"]);
   });
 
   test("a node first reports the exact losses that it knows of, after which the tallies agree", () => {
     const [node, peer] = [agedNode([1], { maxOrigins: 2 }), agedNode([1, 2, 3])];
     node.offer([rowOf("old", [1, 3], HORIZON, markOf(1, 3, HORIZON))]);
-    expect(node.receive(peer.summary()).all).toEqual([]);
-    expect(node.receive({ ...peer.summary(), isFinal: true }).all).toEqual([]);
+    expect(node.hear(peer.summary()).effects).toEqual([]);
+    expect(node.hear({ ...peer.summary(), isFinal: true }).effects).toEqual([]);
     expect(node.runUntil(70_000).missed).toEqual(["2 of old"]);
-    expect(node.receive(peer.summary()).all).toEqual([]);
+    expect(node.hear(peer.summary()).effects).toEqual([]);
   });
 
   test("nothing follows while the peer's tally is unknown", () => {
-    expect(agedNode().receive({ ...agedNode().summary(), old: undefined }).all).toEqual([]);
+    expect(agedNode().hear({ ...agedNode().summary(), old: undefined }).effects).toEqual([]);
   });
 });
 
@@ -259,7 +261,7 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
   function successor(): ScriptedNode {
     const node = new ScriptedNode({ isJoining: true });
     node.seedAnswers(START + 6000);
-    node.receive(agedNode().summary());
+    node.hear(agedNode().summary());
     return node;
   }
 
@@ -268,7 +270,7 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
     (hasDatagrams) => {
       const node = agedNode([1], { hasDatagrams });
       node.publish();
-      expect(node.close().all).toMatchObject([
+      expect(node.close().effects).toMatchObject([
         { type: "sendLinked", message: { type: "summary", ...TALLY } },
         { type: "sendLinked", message: { type: "offer" } },
       ]);
@@ -287,18 +289,18 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
     cutOff.runUntil(60_000);
     node.runUntil(10_000);
     expect(node.summary().horizon).toBe(0);
-    const first = node.receive(cutOff.summary(), "b");
-    const second = node.receive(cutOff.receive(first.only("summary")).only("summary"), "b");
+    const first = node.hear(cutOff.summary(), "b");
+    const second = node.hear(cutOff.hear(first.only("summary")).only("summary"), "b");
     expect([first.missed, second.missed]).toEqual([[], []]);
-    expect(cutOff.receive(second.only("summary")).missed).toEqual(["some of anyone"]);
+    expect(cutOff.hear(second.only("summary")).missed).toEqual(["some of anyone"]);
   });
 
   test("a newcomer does not take it while the sender can still correct it", () => {
     const [node, peer] = [successor(), new ScriptedNode()];
     peer.runUntil(60_000);
     node.runUntil(10_000);
-    node.receive(agedNode().summary());
-    node.receive(peer.summary(), "b");
+    node.hear(agedNode().summary());
+    node.hear(peer.summary(), "b");
     expect(node.summary().horizon).toBe(0);
   });
 
@@ -315,15 +317,15 @@ describe("the tally outlives the nodes that have forgotten the messages:", () =>
       node.gossip("old", 1, HORIZON);
     }
     other.gossip("old", 2, HORIZON);
-    closing.receive(whole);
-    const answer = other.receive(closing.close().sent("summary")[0]!).only("summary");
+    closing.hear(whole);
+    const answer = other.hear(closing.close().sent("summary")[0]!).only("summary");
     expect(answer).toMatchObject({ horizon: HORIZON, old: NO_TALLY, isFinal: false });
-    expect(closing.receive(answer).all).toEqual([]);
+    expect(closing.hear(answer).effects).toEqual([]);
 
     const heir = successor();
-    for (const summary of [whole, answer]) heir.receive(summary);
+    for (const summary of [whole, answer]) heir.hear(summary);
     expect(tallyOf(heir.close().only("summary"))).toEqual(tallyOf(whole));
-    const outputs = agedNode([1, 2, 3], { maxOrigins: 2 }).receive(answer);
+    const outputs = agedNode([1, 2, 3], { maxOrigins: 2 }).hear(answer);
     expect(outputs.missed).toEqual([]);
     expect(outputs.only("summary")).toMatchObject({ old: whole.old, isFinal: true });
   });

@@ -1,6 +1,5 @@
 /** How a node sends the messages that a peer fetches. */
 import { expect, test } from "vitest";
-import type { Outputs } from "./test/outputs.ts";
 import { messageOf, namesOf, rowOf, ScriptedNode, START, upTo } from "./test/scripted-node.ts";
 import type { Setup } from "./test/scripted-node.ts";
 
@@ -13,7 +12,7 @@ function nodeWith(sizes: number[], setup?: Setup): ScriptedNode {
 }
 
 /** The last page of an answer ends with a period. */
-function pagesOf(outputs: Outputs): string[] {
+function pagesOf(outputs: ScriptedNode): string[] {
   return outputs
     .sent("fetched")
     .map(({ messages, isLast }) => namesOf(messages) + (isLast ? "." : ""));
@@ -55,9 +54,9 @@ test("a page has at most 64 KiB, even if frames are larger", () => {
 
 test("an upload continues when its own link has drained", () => {
   const node = uploading();
-  expect(node.linkFree("b").all).toEqual([]);
+  expect(node.linkFree("b").effects).toEqual([]);
   expect(pagesOf(node.linkFree("a"))).toEqual(["p5", "p6."]);
-  expect(node.linkFree("a").all).toEqual([]);
+  expect(node.linkFree("a").effects).toEqual([]);
 });
 
 test("a message larger than a page counts with its whole size", () => {
@@ -78,7 +77,7 @@ test.for([
   "an urgent request goes first, and a request replaces one of equal urgency: %j",
   ({ wasUrgent, isUrgent, pages }) => {
     const node = uploading(wasUrgent);
-    expect(node.fetch([rowOf("p")], { isUrgent }).all).toEqual([]);
+    expect(node.fetch([rowOf("p")], { isUrgent }).effects).toEqual([]);
     expect(pagesOf(node.linkFree("a"))).toEqual(pages);
   },
 );

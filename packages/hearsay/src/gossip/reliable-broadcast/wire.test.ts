@@ -50,7 +50,7 @@ test("each message keeps its bytes", () => {
 test("the fingerprints and the order of publishers are fixed, because peers compare them", () => {
   const node = agedNode([1, 2, 4]);
   const summary = node.summary();
-  const { ranges } = node.receive({ ...summary, recent: { count: 1, hash: 1 } }).only("compare");
+  const { ranges } = node.hear({ ...summary, recent: { count: 1, hash: 1 } }).only("compare");
   expect([summary.recent.hash, summary.old?.hash, ranges[0]?.from]).toEqual([
     238285612227683, 23652112893453, 409681956,
   ]);

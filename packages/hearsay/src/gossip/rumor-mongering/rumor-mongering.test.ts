@@ -1,30 +1,20 @@
 import { describe, expect, test } from "vitest";
-import { PeerTable } from "../../core/composition/index.ts";
-import { encode, NO_PEER, parseAddress, RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
-import type {
-  ChannelSet,
-  Instant,
-  NodeEvent,
-  PeerId,
-  PeerSampler,
-  TenantEffect,
-  TenantInput,
-} from "../../core/kernel/index.ts";
-import type { Delivered, PublishCommand } from "../broadcast/publication.ts";
+import { Scripted } from "../../core/composition/test/scripted.ts";
+import { encode, NO_CHANNELS } from "../../core/kernel/index.ts";
+import type { NodeEvent, PeerSampler } from "../../core/kernel/index.ts";
+import type { Delivered } from "../broadcast/publication.ts";
 import type { RumorConfig } from "./config.ts";
 import { RumorMongering } from "./rumor-mongering.ts";
 import { RUMOR_MESSAGES, VERDICT } from "./wire.ts";
 import type { Rumor, RumorMessage } from "./wire.ts";
 
 /** One node called `self` that chooses a, b, c … in turn, and what it does. Its cycle is 100 ms. */
-class Bench {
-  readonly peers = new PeerTable();
-  readonly machine: RumorMongering;
-  readonly #effects = new RecordedEffects<RumorMessage>();
-  readonly #rng = new Sfc32(1);
-  now = 0 as Instant;
+class Bench extends Scripted<RumorMongering> {
+  protected override channels = NO_CHANNELS;
+  protected override carrier = "datagram" as const;
 
   constructor(config: Partial<RumorConfig> = {}, others = "abc") {
+    super();
     let next = 0;
     const sampler: PeerSampler = {
       size: others.length,
@@ -42,53 +32,26 @@ class Bench {
       sampler,
       config: { intervalMs: 100, ...config },
     });
-    this.put({ type: "start", channels: 0 as ChannelSet });
+    this.start();
   }
 
-  put(input: TenantInput<RumorMessage, PublishCommand>): string[] {
-    this.machine.handle(input, this.now, this.#rng, this.#effects);
-    return this.#effects.take().flatMap((effect) => this.#describe(effect));
+  publish(text: string): this {
+    return this.command({ type: "publish", topic: "t", payload: new TextEncoder().encode(text) });
   }
 
-  hears(from: string, message: RumorMessage): string[] {
-    const address = parseAddress(`10.0.0.${from.charCodeAt(0)}:7946`);
-    const peer = from === "?" ? NO_PEER : this.peer(from);
-    return this.put({ type: "message", message, from: address, peer, carrier: "datagram" });
-  }
-
-  publish(payload: string): string[] {
-    const bytes = Uint8Array.from(payload, (letter) => letter.charCodeAt(0));
-    const command: PublishCommand = { type: "publish", topic: "t", payload: bytes };
-    return this.put({ type: "command", command });
-  }
-
-  /** Moves on in time; what the node does if it wakes then. */
-  at(ms: number): string[] {
-    this.now = ms as Instant;
-    return this.machine.deadline <= ms ? this.put({ type: "timeout" }) : [];
-  }
-
-  peer(name: string): PeerId {
-    return this.peers.intern(name, parseAddress(`10.0.0.${name.charCodeAt(0)}:7946`));
+  /** Wakes the machine only if a timer is due. */
+  override timeout(): this {
+    return this.machine.deadline <= this.now ? super.timeout() : this;
   }
 
   get hot(): string {
     return this.machine.hot.map(({ origin, number }) => `${origin}${number}`).join(" ");
   }
 
-  #describe(effect: TenantEffect<RumorMessage>): string[] {
-    switch (effect.type) {
-      case "send":
-        return [`${this.peers.nameOf(effect.peer)}: ${summary(effect.message)}`];
-      case "notify":
-        return [
-          effect.event.type === "delivered" ? deliveredPayloads(effect.event) : effect.event.type,
-        ];
-      case "drop":
-        return [`drop ${effect.reason}`];
-      default:
-        return [];
-    }
+  protected override describeMessage = summary;
+
+  protected override describeEvent(event: NodeEvent): string {
+    return event.type === "delivered" ? deliveredPayloads(event) : event.type;
   }
 }
 
@@ -134,9 +97,9 @@ function feedback(verdict: keyof typeof VERDICT, number = 1, origin = "self"): R
 describe("push", () => {
   test("what is published is delivered at once and told to one peer a cycle, from the next on", () => {
     const bench = new Bench();
-    expect(bench.publish("x")).toEqual(["delivered t self1 at 0"]);
+    expect(bench.publish("x").lines).toEqual(["delivered t self1 at 0"]);
     expect(bench.machine.deadline).toBe(100);
-    expect([100, 200, 300].map((ms) => bench.at(ms))).toEqual([
+    expect([100, 200, 300].map((ms) => bench.wakeAt(ms).lines)).toEqual([
       ["a: tell self1/1"],
       ["b: tell self1/1"],
       ["c: tell self1/1"],
@@ -145,32 +108,32 @@ describe("push", () => {
 
   test("what is heard is delivered once, judged, and told on with one hop more", () => {
     const bench = new Bench();
-    expect(bench.hears("b", tell(rumor(1, { hops: 3 })))).toEqual([
+    expect(bench.receive("b", tell(rumor(1, { hops: 3 }))).lines).toEqual([
       "delivered t o1 at 3",
       "b: needed 1",
     ]);
-    expect(bench.at(100)).toEqual(["a: tell o1/4"]);
-    expect(bench.hears("c", tell(rumor(1)))).toEqual(["drop repeated", "c: needless 1"]);
+    expect(bench.wakeAt(100).lines).toEqual(["a: tell o1/4"]);
+    expect(bench.receive("c", tell(rumor(1))).lines).toEqual(["drop repeated", "c: needless 1"]);
   });
 
   test("in the cycle in which it was learnt, whoever tells it again is told that it was needed", () => {
     const bench = new Bench();
-    bench.hears("b", tell(rumor(1)));
-    expect(bench.hears("c", tell(rumor(1)))).toEqual(["drop repeated", "c: needed 1"]);
+    bench.receive("b", tell(rumor(1)));
+    expect(bench.receive("c", tell(rumor(1))).lines).toEqual(["drop repeated", "c: needed 1"]);
   });
 
   test("judged at once, it was not", () => {
     const bench = new Bench({ judged: "atOnce" });
-    bench.hears("b", tell(rumor(1)));
-    expect(bench.hears("c", tell(rumor(1)))).toEqual(["drop repeated", "c: needless 1"]);
+    bench.receive("b", tell(rumor(1)));
+    expect(bench.receive("c", tell(rumor(1))).lines).toEqual(["drop repeated", "c: needless 1"]);
   });
 
   test("several rumors travel in one packet, those that do not fit in the next", () => {
     const bench = new Bench({ packetBytes: 200 });
     for (let i = 0; i < 4; i++) bench.publish("x".repeat(60));
-    expect(bench.at(100)).toEqual(["a: tell self4/1 self3/1"]);
-    expect(bench.at(200)).toEqual(["b: tell self2/1 self1/1"]);
-    expect(bench.at(300)).toEqual(["c: tell self4/1 self3/1"]);
+    expect(bench.wakeAt(100).lines).toEqual(["a: tell self4/1 self3/1"]);
+    expect(bench.wakeAt(200).lines).toEqual(["b: tell self2/1 self1/1"]);
+    expect(bench.wakeAt(300).lines).toEqual(["c: tell self4/1 self3/1"]);
   });
 
   test("a node with nothing to tell does not wake", () => {
@@ -180,12 +143,15 @@ describe("push", () => {
   test("fanout peers are told in each cycle", () => {
     const bench = new Bench({ fanout: 2 });
     bench.publish("x");
-    expect(bench.at(100)).toEqual(["a: tell self1/1", "b: tell self1/1"]);
+    expect(bench.wakeAt(100).lines).toEqual(["a: tell self1/1", "b: tell self1/1"]);
   });
 
   test("a rumor from an unknown peer is accepted, but not answered", () => {
     const bench = new Bench();
-    expect(bench.hears("?", ask(rumor(1)))).toEqual(["delivered t o1 at 1", "drop stranger"]);
+    expect(bench.receive(undefined, ask(rumor(1))).lines).toEqual([
+      "delivered t o1 at 1",
+      "drop stranger",
+    ]);
   });
 });
 
@@ -195,10 +161,10 @@ describe("interest", () => {
     const bench = new Bench(config);
     bench.publish("x");
     for (let cycle = 1; cycle < 50; cycle++) {
-      const [line = ""] = bench.at(cycle * 100);
+      const [line = ""] = bench.wakeAt(cycle * 100).lines;
       if (!line.includes("tell")) return cycle - 1;
       const verdict = verdicts[cycle - 1] ?? verdicts.at(-1);
-      if (verdict !== undefined) bench.hears(line[0] as string, feedback(verdict));
+      if (verdict !== undefined) bench.receive(line[0] as string, feedback(verdict));
     }
     return Infinity;
   }
@@ -235,12 +201,12 @@ describe("interest", () => {
     ] as const) {
       const bench = new Bench({ k: 2, direction: "pull", judged });
       bench.publish("x");
-      bench.at(100);
+      bench.wakeAt(100);
       for (const name of "abc") {
-        bench.hears(name, ask());
-        bench.hears(name, feedback("needless"));
+        bench.receive(name, ask());
+        bench.receive(name, feedback("needless"));
       }
-      bench.at(200);
+      bench.wakeAt(200);
       expect(bench.hot).toBe(hot);
     }
   });
@@ -248,14 +214,14 @@ describe("interest", () => {
   test("what is removed is remembered by name: it is neither delivered nor told again", () => {
     const bench = new Bench({ k: 1 });
     bench.publish("x");
-    bench.at(100);
-    bench.hears("a", feedback("needless"));
-    expect(bench.at(200)).toEqual([]);
+    bench.wakeAt(100);
+    bench.receive("a", feedback("needless"));
+    expect(bench.wakeAt(200).lines).toEqual([]);
     expect(bench.machine.deadline).toBe(Infinity);
     expect(bench.machine.hasSeen({ origin: "self", epoch: 1, number: 1 })).toBe(true);
     const received = tell(rumor(1, { origin: "self" }));
-    expect(bench.hears("b", received)).toEqual(["drop repeated", "b: needless 1"]);
-    expect(bench.at(300)).toEqual([]);
+    expect(bench.receive("b", received).lines).toEqual(["drop repeated", "b: needless 1"]);
+    expect(bench.wakeAt(300).lines).toEqual([]);
   });
 
   test("ends by expiry after a time, so many pushes, or so many rounds", () => {
@@ -275,16 +241,16 @@ describe("pull", () => {
     const bench = new Bench({ direction });
     expect(bench.machine.deadline).toBeGreaterThan(0);
     expect(bench.machine.deadline).toBeLessThanOrEqual(100);
-    expect([100, 200].map((ms) => bench.at(ms))).toEqual([["a: ask"], ["b: ask"]]);
+    expect([100, 200].map((ms) => bench.wakeAt(ms).lines)).toEqual([["a: ask"], ["b: ask"]]);
   });
 
   test("who knows answers, from the cycle after it has learnt it", () => {
     const bench = new Bench({ direction });
-    expect(bench.hears("b", ask())).toEqual([]);
+    expect(bench.receive("b", ask()).lines).toEqual([]);
     bench.publish("x");
-    expect(bench.hears("b", ask())).toEqual([]);
-    bench.at(100);
-    expect(bench.hears("b", ask())).toEqual(["b: tell self1/1"]);
+    expect(bench.receive("b", ask()).lines).toEqual([]);
+    bench.wakeAt(100);
+    expect(bench.receive("b", ask()).lines).toEqual(["b: tell self1/1"]);
   });
 
   test("a cycle in which one needed it counts for none in vain", () => {
@@ -294,12 +260,12 @@ describe("pull", () => {
       [100, "needed", "self1"],
       [200, "needless", ""],
     ] as const) {
-      bench.at(ms);
+      bench.wakeAt(ms);
       for (const name of "abc") {
-        bench.hears(name, ask());
-        bench.hears(name, feedback(name === "b" ? verdict : "needless"));
+        bench.receive(name, ask());
+        bench.receive(name, feedback(name === "b" ? verdict : "needless"));
       }
-      bench.at(ms + 100);
+      bench.wakeAt(ms + 100);
       expect(bench.hot).toBe(hot);
     }
   });
@@ -307,11 +273,11 @@ describe("pull", () => {
   test("a cycle is over at its end, even when a question comes before the timeout", () => {
     const bench = new Bench({ direction, k: 1 });
     bench.publish("x");
-    bench.at(100);
-    bench.hears("a", ask());
-    bench.hears("a", feedback("needless"));
-    bench.now = 200 as Instant;
-    expect(bench.hears("b", ask())).toEqual([]);
+    bench.wakeAt(100);
+    bench.receive("a", ask());
+    bench.receive("a", feedback("needless"));
+    bench.now = 200;
+    expect(bench.receive("b", ask()).lines).toEqual([]);
   });
 });
 
@@ -321,13 +287,13 @@ describe("push and pull at once", () => {
   test("who is asked answers with what was not told, and judges what was", () => {
     const bench = new Bench({ direction });
     bench.publish("x");
-    bench.at(100);
-    expect(bench.hears("b", ask(rumor(7)))).toEqual([
+    bench.wakeAt(100);
+    expect(bench.receive("b", ask(rumor(7))).lines).toEqual([
       "delivered t o7 at 1",
       "b: tell self1/1",
       "b: needed 7",
     ]);
-    expect(bench.hears("c", ask(rumor(1, { origin: "self" })))).toEqual([
+    expect(bench.receive("c", ask(rumor(1, { origin: "self" }))).lines).toEqual([
       "drop repeated",
       "c: needless 1",
     ]);
@@ -336,9 +302,9 @@ describe("push and pull at once", () => {
   test("a contact between two who know counts for both", () => {
     const bench = new Bench({ direction, k: 1 });
     bench.publish("x");
-    bench.at(100);
-    bench.hears("b", ask(rumor(1, { origin: "self" })));
-    bench.at(200);
+    bench.wakeAt(100);
+    bench.receive("b", ask(rumor(1, { origin: "self" })));
+    bench.wakeAt(200);
     expect(bench.hot).toBe("");
   });
 
@@ -347,11 +313,11 @@ describe("push and pull at once", () => {
       const bench = new Bench({ direction, k: 2, minimization: true });
       bench.publish("x");
       // One contact in vain: our counter is at 1.
-      bench.at(100);
-      bench.hears("b", ask(rumor(1, { origin: "self", counter: 5 })));
-      bench.at(200);
-      const lines = bench.hears("c", ask(rumor(1, { origin: "self", counter })));
-      bench.at(300);
+      bench.wakeAt(100);
+      bench.receive("b", ask(rumor(1, { origin: "self", counter: 5 })));
+      bench.wakeAt(200);
+      const lines = bench.receive("c", ask(rumor(1, { origin: "self", counter }))).lines;
+      bench.wakeAt(300);
       return [counter, lines.at(-1), bench.hot];
     });
     expect(outcomes).toEqual([
@@ -366,39 +332,39 @@ describe("a connection limit", () => {
   test("is asked for before anything is told", () => {
     const bench = new Bench({ connectionLimit: 1 });
     bench.publish("x");
-    expect(bench.at(100)).toEqual(["a: call"]);
-    expect(bench.hears("a", { type: "accept" })).toEqual(["a: tell self1/1"]);
-    expect(bench.hears("a", { type: "accept" })).toEqual(["drop notCalled"]);
+    expect(bench.wakeAt(100).lines).toEqual(["a: call"]);
+    expect(bench.receive("a", { type: "accept" }).lines).toEqual(["a: tell self1/1"]);
+    expect(bench.receive("a", { type: "accept" }).lines).toEqual(["drop notCalled"]);
   });
 
   test("lets so many in in a cycle, and refuses the others", () => {
     const bench = new Bench({ connectionLimit: 2 });
     const call: RumorMessage = { type: "call" };
-    const answers = [..."abc"].flatMap((name) => bench.hears(name, call));
+    const answers = [..."abc"].flatMap((name) => bench.receive(name, call).lines);
     expect(answers).toEqual(["a: accept", "b: accept", "c: refuse"]);
-    bench.at(100);
-    expect(bench.hears("c", call)).toEqual(["c: accept"]);
+    bench.wakeAt(100);
+    expect(bench.receive("c", call).lines).toEqual(["c: accept"]);
   });
 
   test("makes the refused hunt for others, as often as they may", () => {
     const bench = new Bench({ connectionLimit: 1, huntLimit: 2 });
     bench.publish("x");
     const refuse: RumorMessage = { type: "refuse" };
-    expect(bench.at(100)).toEqual(["a: call"]);
-    expect(bench.hears("b", refuse)).toEqual(["drop notCalled"]);
-    expect(bench.hears("a", refuse)).toEqual(["b: call"]);
-    expect(bench.hears("b", refuse)).toEqual(["c: call"]);
-    expect(bench.hears("c", refuse)).toEqual([]);
-    expect(bench.at(200)).toEqual(["a: call"]);
+    expect(bench.wakeAt(100).lines).toEqual(["a: call"]);
+    expect(bench.receive("b", refuse).lines).toEqual(["drop notCalled"]);
+    expect(bench.receive("a", refuse).lines).toEqual(["b: call"]);
+    expect(bench.receive("b", refuse).lines).toEqual(["c: call"]);
+    expect(bench.receive("c", refuse).lines).toEqual([]);
+    expect(bench.wakeAt(200).lines).toEqual(["a: call"]);
   });
 
   test("of pull refuses the question itself, and costs no interest", () => {
     const bench = new Bench({ direction: "pull", connectionLimit: 1, k: 1 });
     bench.publish("x");
-    bench.at(100);
-    expect(bench.hears("a", ask())).toEqual(["a: tell self1/1"]);
-    expect(bench.hears("b", ask())).toEqual(["b: refuse"]);
-    bench.at(200);
+    bench.wakeAt(100);
+    expect(bench.receive("a", ask()).lines).toEqual(["a: tell self1/1"]);
+    expect(bench.receive("b", ask()).lines).toEqual(["b: refuse"]);
+    bench.wakeAt(200);
     expect(bench.hot).toBe("self1");
   });
 });
@@ -406,37 +372,39 @@ describe("a connection limit", () => {
 describe("of bad input", () => {
   test("what is too large for a packet is refused at its origin, and counted where it comes", () => {
     const bench = new Bench({ packetBytes: 200 });
-    expect(bench.publish("x".repeat(200))).toEqual(["drop rumorTooLarge", "publishRefused"]);
-    expect(bench.publish("x")).toEqual(["delivered t self1 at 0"]);
+    expect(bench.publish("x".repeat(200)).lines).toEqual(["drop rumorTooLarge", "publishRefused"]);
+    expect(bench.publish("x").lines).toEqual(["delivered t self1 at 0"]);
     const large = rumor(1, { payload: new Uint8Array(200) });
-    expect(bench.hears("a", tell(large))[0]).toBe("drop rumorTooLarge");
+    expect(bench.receive("a", tell(large)).lines[0]).toBe("drop rumorTooLarge");
     expect(bench.hot).toBe("self1");
   });
 
   test("feedback counts from those alone who were told", () => {
     const bench = new Bench({ k: 1 });
-    expect(bench.hears("a", feedback("needless"))).toEqual(["drop notAsked"]);
+    expect(bench.receive("a", feedback("needless")).lines).toEqual(["drop notAsked"]);
     bench.publish("x");
-    bench.at(100);
-    expect(bench.hears("b", feedback("needless"))).toEqual(["drop notAsked"]);
-    expect(bench.hears("a", feedback("needless", 99))).toEqual([]);
-    bench.at(200);
+    bench.wakeAt(100);
+    expect(bench.receive("b", feedback("needless")).lines).toEqual(["drop notAsked"]);
+    expect(bench.receive("a", feedback("needless", 99)).lines).toEqual([]);
+    bench.wakeAt(200);
     expect(bench.hot).toBe("self1");
   });
 
   test("of more rumors than are told at a time, the one told longest is given up and counted", () => {
     const bench = new Bench({ maxHot: 2 });
     bench.publish("x");
-    bench.at(100);
-    expect(bench.publish("y")).toEqual(["delivered t self2 at 0"]);
-    expect(bench.publish("z")).toEqual(["delivered t self3 at 0", "drop tooManyRumors"]);
+    bench.wakeAt(100);
+    expect(bench.publish("y").lines).toEqual(["delivered t self2 at 0"]);
+    expect(bench.publish("z").lines).toEqual(["delivered t self3 at 0", "drop tooManyRumors"]);
     expect(bench.hot).toBe("self3 self2");
   });
 
   test("more origins than are remembered are not taken", () => {
     const bench = new Bench({ maxOrigins: 1 });
-    bench.hears("a", tell(rumor(1)));
-    expect(bench.hears("a", tell(rumor(1, { origin: "p" })))[0]).toBe("drop tooManyOrigins");
+    bench.receive("a", tell(rumor(1)));
+    expect(bench.receive("a", tell(rumor(1, { origin: "p" }))).lines[0]).toBe(
+      "drop tooManyOrigins",
+    );
   });
 
   test("impossible options are refused by name", () => {
@@ -476,17 +444,17 @@ test("a machine that was written out goes on as the one it was", () => {
   const config: Partial<RumorConfig> = { k: 2, connectionLimit: 1, huntLimit: 3 };
   const [one, other] = [new Bench(config), new Bench(config)];
   one.publish("x");
-  one.at(100);
-  one.hears("a", { type: "accept" });
-  one.hears("a", feedback("needless"));
-  one.hears("b", { type: "call" });
-  one.at(200);
+  one.wakeAt(100);
+  one.receive("a", { type: "accept" });
+  one.receive("a", feedback("needless"));
+  one.receive("b", { type: "call" });
+  one.wakeAt(200);
   const saved = one.machine.save();
   for (const name of "abcab") other.peer(name);
   other.machine.restore(structuredClone(saved));
   expect(other.machine.save()).toEqual(saved);
   other.now = one.now;
-  for (const bench of [one, other]) bench.hears("b", { type: "accept" });
-  for (const bench of [one, other]) bench.hears("b", feedback("needless"));
+  for (const bench of [one, other]) bench.receive("b", { type: "accept" });
+  for (const bench of [one, other]) bench.receive("b", feedback("needless"));
   expect(other.machine.save()).toEqual(one.machine.save());
 });

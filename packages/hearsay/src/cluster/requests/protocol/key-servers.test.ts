@@ -54,17 +54,17 @@ function knowing(presences: Record<string, boolean>): Node {
 describe("a caller", () => {
   test("sends to an unknown owner without a question", () => {
     const node = new Node().call(["a", "b"]);
-    expect(node.posts).toMatchObject([{ to: "a", id: 1, isPassedOn: undefined }]);
+    expect(node.sent()).toMatchObject([{ to: "a", id: 1, isPassedOn: undefined }]);
   });
 
   test.for(["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE"])("passes over an owner after %s", (code) => {
     const node = new Node().call(["a", "b"]).refusedBy("a", 1, code);
     expect([node.questioned, node.events]).toEqual([["a"], []]);
-    expect(node.reroute(["a", "b"]).posts).toMatchObject([{ to: "b", isQuestion: true }]);
+    expect(node.reroute(["a", "b"]).sent()).toMatchObject([{ to: "b", isQuestion: true }]);
     node.reports("b", true).reroute(["a", "b"]);
-    expect(node.posts).toMatchObject([{ to: "b", id: 2, isPassedOn: true }]);
+    expect(node.sent()).toMatchObject([{ to: "b", id: 2, isPassedOn: true }]);
     node.refusedBy("b", 2, "ERR_SEND").reroute(["b"]);
-    expect(node.posts).toMatchObject([{ to: "b", id: 3, isPassedOn: undefined }]);
+    expect(node.sent()).toMatchObject([{ to: "b", id: 3, isPassedOn: undefined }]);
   });
 
   test("believes a refusal over its cache, and does not subscribe twice", () => {
@@ -84,7 +84,7 @@ describe("a caller", () => {
     const line = [..."abcdefgh"];
     const node = knowing({ a: false, c: true }).run(2000).call(line);
     expect(node.questioned).toEqual(["b", "d"]);
-    expect(node.run(2000).call(line).posts).toEqual([]);
+    expect(node.run(2000).call(line).sent()).toEqual([]);
   });
 
   test("restarts its backoff after a search, and only then", () => {
@@ -137,7 +137,7 @@ describe("a receiver that does not own the key", () => {
     expect(node.claim(["a", "old"]).events).toMatchObject(GRANTED);
     for (const member of ["b", "c", "stranger"]) {
       expect(node.claim([member, "a"]).events).toMatchObject(CANCELLED);
-      expect(node.posts.at(-1)).toMatchObject({ to: "h", code: "ERR_NO_OWNER", hasRun: false });
+      expect(node.sent().at(-1)).toMatchObject({ to: "h", code: "ERR_NO_OWNER", hasRun: false });
     }
     expect(node.reports("a", true).claim(["a"]).events).toMatchObject(CANCELLED);
     expect(node.command({ type: "claim", handling: 1, before: [] }).effects).toEqual([]);
@@ -201,22 +201,22 @@ describe("a member that is asked for a handler", () => {
 
   test("answers, and reports changes of that handler until the session ends", () => {
     const node = new Node().questionedBy("b", "other").questionedBy("a");
-    expect([node.posts, node.events]).toEqual([presence(false), []]);
-    expect(node.setHandler(true).posts).toEqual(presence(true));
-    expect(node.questionedBy("a").posts).toEqual(presence(true));
-    expect(node.setHandler(false).posts).toEqual(presence(false));
-    expect(node.sessionDown("a", "overLimit").setHandler(true).posts).toEqual([]);
+    expect([node.sent(), node.events]).toEqual([presence(false), []]);
+    expect(node.setHandler(true).sent()).toEqual(presence(true));
+    expect(node.questionedBy("a").sent()).toEqual(presence(true));
+    expect(node.setHandler(false).sent()).toEqual(presence(false));
+    expect(node.sessionDown("a", "overLimit").setHandler(true).sent()).toEqual([]);
   });
 
   test("reports changes of 1,024 handlers to one member, and still answers for more", () => {
     const node = new Node();
     for (let i = 0; i < 1024; i++) node.questionedBy("a", `h${i}`);
     expect(node.questionedBy("a", "h0").drops).toEqual([]);
-    expect([node.questionedBy("a").drops, node.posts]).toEqual([
+    expect([node.questionedBy("a").drops, node.sent()]).toEqual([
       ["tooManyWatched"],
       presence(false),
     ]);
-    expect(node.setHandler(true).posts).toEqual([]);
-    expect(node.setHandler(true, "h1023").posts).toHaveLength(1);
+    expect(node.setHandler(true).sent()).toEqual([]);
+    expect(node.setHandler(true, "h1023").sent()).toHaveLength(1);
   });
 });

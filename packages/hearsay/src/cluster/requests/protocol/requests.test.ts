@@ -24,7 +24,7 @@ describe("a caller", () => {
   test("posts a request with its attempt as the ticket, and reports the answer once", () => {
     const node = start().request(9, { key: "k", trace: "t" });
     const fields = { id: 1, handler: "job", key: "k", trace: "t", isRetry: false, ...VALUE };
-    expect(node.posts).toEqual([{ to: "a", type: "request", isStream: false, ...fields }]);
+    expect(node.sent()).toEqual([{ to: "a", type: "request", isStream: false, ...fields }]);
     expect(node.effects.at(-1)).toMatchObject({ ticket: 1 });
     expect(node.answeredBy("a", 1).events).toEqual([{ type: "requestAnswered", id: 9, ...VALUE }]);
     expect(node.machine.deadline).toBe(NEVER);
@@ -58,16 +58,16 @@ describe("a caller", () => {
   ] as const)("fails a request to %s at once with %s", ([to, code]) => {
     const node = start().down("b").request(1, { to, retry: true });
     expect(node.events).toMatchObject(failed(code, false, { member: to }));
-    expect([node.posts, node.machine.deadline]).toEqual([[], NEVER]);
+    expect([node.sent(), node.machine.deadline]).toEqual([[], NEVER]);
   });
 
   test("limits the requests in flight to one member, until one of them ends", () => {
     const node = start({ maxRequests: 2 }).request(1);
-    expect(node.request(2).posts).toHaveLength(1);
+    expect(node.request(2).sent()).toHaveLength(1);
     expect(node.request(3).events).toMatchObject(failed("ERR_QUEUE_FULL", false));
-    expect(node.request(4, { to: "b" }).posts).toHaveLength(1);
-    expect(node.refusedBy("a", 1, "ERR_HANDLER").request(5).posts).toHaveLength(1);
-    expect(node.request(6).posts).toEqual([]);
+    expect(node.request(4, { to: "b" }).sent()).toHaveLength(1);
+    expect(node.refusedBy("a", 1, "ERR_HANDLER").request(5).sent()).toHaveLength(1);
+    expect(node.request(6).sent()).toEqual([]);
   });
 
   test("limits all requests in flight to eight times the limit for one member", () => {
@@ -82,11 +82,10 @@ describe("a caller", () => {
 
   test.for(["sessionFree", "sessionDown"] as const)("refuses at a full queue until %s", (type) => {
     const node = start().request(1);
-    const peer = node.peer("a");
-    node.session({ type: "sessionFull", peer });
+    node.session("sessionFull", "a");
     expect(node.request(2).events).toMatchObject(failed("ERR_QUEUE_FULL", false));
-    node.session({ type, peer, reason: "overLimit", unsent: [] });
-    expect(node.request(3).posts).toHaveLength(1);
+    node.session(type, "a", { reason: "overLimit", unsent: [] });
+    expect(node.request(3).sent()).toHaveLength(1);
   });
 
   test("passes its limits on to the sessions, and leaves a margin in each frame", () => {
@@ -105,14 +104,14 @@ describe("a caller", () => {
     node.recalled("a", 1, wasSent);
     const message = "a has not answered within 1000 ms";
     expect(node.events).toMatchObject(failed("ERR_TIMEOUT", wasSent, { id: 9, message }));
-    expect(node.posts).toEqual(wasSent ? [{ to: "a", type: "cancel", id: 1 }] : []);
+    expect(node.sent()).toEqual(wasSent ? [{ to: "a", type: "cancel", id: 1 }] : []);
     expect(node.expectations).toEqual([false]);
     expect(node.recalled("a", 1, wasSent).effects).toEqual([]);
   });
 
   test("cancels a request without an event, also during a backoff", () => {
     const node = start().request(1).command({ type: "cancel", id: 1 }).recalled("a", 1, true);
-    expect([node.posts, node.events]).toEqual([[{ to: "a", type: "cancel", id: 1 }], []]);
+    expect([node.sent(), node.events]).toEqual([[{ to: "a", type: "cancel", id: 1 }], []]);
     node.request(2, { ...OWNED, to: "", noOwner: "none" }).command({ type: "cancel", id: 2 });
     expect([node.effects, node.machine.deadline]).toEqual([[], NEVER]);
     expect(node.command({ type: "route", id: 2, to: "a" }).effects).toEqual([]);
@@ -144,7 +143,7 @@ describe("a caller", () => {
   test("sends an unsent request to the restarted member, and not as a retry", () => {
     const node = start().request(1).sessionDown("a", "replaced", [1]);
     expect(node.events).toEqual([]);
-    expect(node.run(10).posts).toMatchObject([{ to: "a", id: 2, isRetry: false }]);
+    expect(node.run(10).sent()).toMatchObject([{ to: "a", id: 2, isRetry: false }]);
     expect(node.answeredBy("a", 1).drops).toEqual(["lateAnswer"]);
   });
 
@@ -153,7 +152,7 @@ describe("a caller", () => {
     expect(node.machine.attemptsOf(1)).toEqual({ member: "a", mayHaveRun: false });
     node.sessionDown("a", "overLimit");
     expect(node.machine.attemptsOf(1)).toEqual({ member: "a", mayHaveRun: true });
-    expect(node.run(10).posts).toMatchObject([{ id: 2, isRetry: true }]);
+    expect(node.run(10).sent()).toMatchObject([{ id: 2, isRetry: true }]);
     expect(node.machine.deadline).toBe(1000);
     expect(node.refusedBy("a", 2, "ERR_NO_HANDLER").events).toMatchObject(
       failed("ERR_NO_HANDLER", true),
@@ -163,7 +162,7 @@ describe("a caller", () => {
   test("keeps the application's mark that a request is a retry", () => {
     const node = start().request(1, { ...OWNED, isRetry: true });
     node.refusedBy("a", 1, "ERR_NO_OWNER").command({ type: "route", id: 1, to: "b" });
-    expect(node.posts).toMatchObject([{ isRetry: true }]);
+    expect(node.sent()).toMatchObject([{ isRetry: true }]);
   });
 });
 
@@ -193,7 +192,7 @@ describe("a request to the owner of a key", () => {
     const node = start().request(1, OWNED).refusedBy("a", 1, code);
     expect([node.events, node.expectations]).toEqual([[], [false]]);
     node.run(10).command({ type: "route", id: 1, to: "b" });
-    expect(node.posts).toMatchObject([{ to: "b", id: 2, isRetry: false }]);
+    expect(node.sent()).toMatchObject([{ to: "b", id: 2, isRetry: false }]);
     expect(node.command({ type: "route", id: 1, to: "c" }).effects).toEqual([]);
     expect(node.run(990).recalled("b", 2, true).events).toMatchObject([
       { member: "b", message: "b has not answered within 1000 ms" },
@@ -209,7 +208,7 @@ describe("a request to the owner of a key", () => {
   ] as const)("fails with %s (has run: %s) for %j", ([code, hasRun, options]) => {
     const node = start().request(1, options).refusedBy("a", 1, code, hasRun);
     expect(node.events).toMatchObject(failed(code, hasRun, { message: "refused" }));
-    expect(node.posts).toEqual([]);
+    expect(node.sent()).toEqual([]);
   });
 
   test("signals a missed update when the owner still refuses at the longest backoff", () => {
@@ -243,16 +242,16 @@ describe("the reader of a stream", () => {
     expect(node.events).toMatchObject([{ type: "requestPart", id: 1, bytes: 300 }]);
     expect([node.run(5000).effects, node.command(take(200)).effects]).toEqual([[], []]);
     expect(node.machine.deadline).toBe(NEVER);
-    expect(node.command(take(300)).posts).toEqual([{ to: "a", type: "more", id: 1, bytes: 500 }]);
+    expect(node.command(take(300)).sent()).toEqual([{ to: "a", type: "more", id: 1, bytes: 500 }]);
     expect(node.run(999).effects).toEqual([]);
     expect(node.run(1).effects).toMatchObject([{ type: "recall" }]);
   });
 
   test("returns credit at half of the window, and each byte once", () => {
     const node = reading(WINDOW).command(take(WINDOW / 2 - 1));
-    expect(node.posts).toEqual([]);
-    expect(node.command(take(1)).posts).toMatchObject([{ bytes: WINDOW / 2 }]);
-    expect(node.command(take(WINDOW / 2)).posts).toMatchObject([{ bytes: WINDOW / 2 }]);
+    expect(node.sent()).toEqual([]);
+    expect(node.command(take(1)).sent()).toMatchObject([{ bytes: WINDOW / 2 }]);
+    expect(node.command(take(WINDOW / 2)).sent()).toMatchObject([{ bytes: WINDOW / 2 }]);
   });
 
   test("drops parts beyond the window", () => {
@@ -283,7 +282,7 @@ describe("a receiver", () => {
     expect(node.events).toEqual([
       { type: "requestReceived", handling: 1, from: "a", handler: "job", ...fields, ...VALUE },
     ]);
-    expect(node.command(answer(1)).posts).toEqual([{ to: "a", type: "answer", id: 7, ...VALUE }]);
+    expect(node.command(answer(1)).sent()).toEqual([{ to: "a", type: "answer", id: 7, ...VALUE }]);
     expect(node.command(answer(1)).effects).toEqual([]);
     expect(node.receive("a", { type: "cancel", id: 7 }).effects).toEqual([]);
   });
@@ -302,21 +301,21 @@ describe("a receiver", () => {
     ["the end of a session", (node) => node.sessionDown("a", "dead")],
   ])("limits the requests of one handler, and %s frees one slot", ([, end]) => {
     const node = start({ maxHandled: 2 }).requestedBy("a", 1).requestedBy("b", 1);
-    expect(node.requestedBy("c", 1).posts).toMatchObject(BUSY);
+    expect(node.requestedBy("c", 1).sent()).toMatchObject(BUSY);
     expect([node.drops, node.events]).toEqual([["tooManyHandled"], []]);
     expect(node.requestedBy("c", 2, { handler: "other" }).events).toHaveLength(1);
     end(node);
     expect(node.requestedBy("c", 3).events).toHaveLength(1);
-    expect(node.requestedBy("c", 4).posts).toMatchObject(BUSY);
+    expect(node.requestedBy("c", 4).sent()).toMatchObject(BUSY);
   });
 
   test("limits all handlers together to eight times the limit for one", () => {
     const node = start({ maxHandled: 1 });
     for (let id = 0; id < 8; id++) {
-      expect(node.requestedBy("a", id, { handler: `h${id}` }).posts).toEqual([]);
+      expect(node.requestedBy("a", id, { handler: `h${id}` }).sent()).toEqual([]);
     }
-    expect(node.requestedBy("a", 8).posts).toMatchObject(BUSY);
-    expect(node.command(answer(1)).requestedBy("a", 9, { handler: "h0" }).posts).toEqual([]);
+    expect(node.requestedBy("a", 8).sent()).toMatchObject(BUSY);
+    expect(node.command(answer(1)).requestedBy("a", 9, { handler: "h0" }).sent()).toEqual([]);
   });
 
   test("keeps no counter for a handler without requests", () => {
@@ -338,11 +337,11 @@ describe("a receiver", () => {
 
   test("replaces an answer by a refusal at a full send queue, but sends parts", () => {
     const node = start().requestedBy("a", 7).requestedBy("a", 8, STREAM);
-    node.session({ type: "sessionFull", peer: node.peer("a") }).command(answer(1));
-    expect(node.posts).toMatchObject([{ id: 7, code: "ERR_QUEUE_FULL", hasRun: true }]);
-    expect(node.command({ ...part(200), handling: 2 }).posts).toMatchObject([{ type: "part" }]);
+    node.session("sessionFull", "a").command(answer(1));
+    expect(node.sent()).toMatchObject([{ id: 7, code: "ERR_QUEUE_FULL", hasRun: true }]);
+    expect(node.command({ ...part(200), handling: 2 }).sent()).toMatchObject([{ type: "part" }]);
     node.command({ type: "end", handling: 2 });
-    expect(node.posts).toEqual([{ to: "a", type: "end", id: 8 }]);
+    expect(node.sent()).toEqual([{ to: "a", type: "end", id: 8 }]);
   });
 
   test("asks the handler for parts only while the window has capacity", () => {
@@ -385,19 +384,19 @@ describe("a request of a node to itself", () => {
 describe("a node that leaves", () => {
   test("is drained at once if it has only talked to itself", () => {
     const node = start().request(1, { to: "self" }).command({ type: "drain" });
-    expect([node.events, node.posts]).toEqual([DRAINED, []]);
-    expect(start().command({ type: "drain" }).request(1, { to: "self" }).posts).toEqual([]);
+    expect([node.events, node.sent()]).toEqual([DRAINED, []]);
+    expect(start().command({ type: "drain" }).request(1, { to: "self" }).sent()).toEqual([]);
   });
 
   test("is drained once, when each partner has released it or is lost", () => {
     const node = start().request(1).answeredBy("a", 1).requestedBy("b", 1);
     expect(node.receive("a", { type: "released" }).effects).toEqual([]);
-    expect(node.command({ type: "drain" }).posts).toEqual([
+    expect(node.command({ type: "drain" }).sent()).toEqual([
       { to: "a", type: "leaving" },
       { to: "b", type: "leaving" },
     ]);
     expect([node.expectations, node.events]).toEqual([[true, true], []]);
-    expect(node.requestedBy("c", 1).posts).toEqual([{ to: "c", type: "leaving" }]);
+    expect(node.requestedBy("c", 1).sent()).toEqual([{ to: "c", type: "leaving" }]);
     expect(node.receive("a", { type: "released" }).events).toEqual([]);
     expect(node.command(answer(1)).sessionDown("b", "dead").events).toEqual([]);
     expect(node.receive("c", { type: "released" }).events).toEqual(DRAINED);
@@ -406,20 +405,20 @@ describe("a node that leaves", () => {
 
   test("is released once, when it has answered all requests, and gets no new ones", () => {
     const node = start().request(1).request(2).requestedBy("a", 1);
-    expect(node.receive("a", { type: "leaving" }).posts).toEqual([]);
+    expect(node.receive("a", { type: "leaving" }).sent()).toEqual([]);
     expect(node.request(3).events).toMatchObject(failed("ERR_UNKNOWN_MEMBER", false));
-    expect(node.answeredBy("a", 1).posts).toEqual([]);
-    expect(node.answeredBy("a", 2).posts).toEqual([{ to: "a", type: "released" }]);
+    expect(node.answeredBy("a", 1).sent()).toEqual([]);
+    expect(node.answeredBy("a", 2).sent()).toEqual([{ to: "a", type: "released" }]);
     expect(node.command(answer(1)).effects).toMatchObject([{ message: { type: "answer" } }]);
-    expect(node.request(4).posts).toEqual([]);
+    expect(node.request(4).sent()).toEqual([]);
   });
 
   test.for(["returns", "restarts"])("is watched, and gets requests again when it %s", (how) => {
     const node = start().receive("a", { type: "leaving" });
-    expect([node.expectations, node.posts]).toEqual([[true], [{ to: "a", type: "released" }]]);
+    expect([node.expectations, node.sent()]).toEqual([[true], [{ to: "a", type: "released" }]]);
     if (how === "returns") node.up("a");
     else node.sessionDown("a", "replaced");
-    expect(node.request(1).posts).toMatchObject([{ type: "request" }]);
+    expect(node.request(1).sent()).toMatchObject([{ type: "request" }]);
   });
 });
 
@@ -429,18 +428,18 @@ describe("the first requests in a session", () => {
 
   test("wait for the reply to one greeting, and later requests do not", () => {
     const node = fresh().request(1);
-    expect([node.posts, node.expectations]).toMatchObject([GREETINGS, [true]]);
+    expect([node.sent(), node.expectations]).toMatchObject([GREETINGS, [true]]);
     expect(node.request(2).effects).toEqual([]);
     expect(node.greetedBy("b").effects).toEqual([]);
-    expect(node.greetedBy("a").posts).toMatchObject([{ id: 1 }, { id: 2 }]);
+    expect(node.greetedBy("a").sent()).toMatchObject([{ id: 1 }, { id: 2 }]);
     expect(node.greetedBy("a").effects).toEqual([]);
-    expect(node.request(3).posts).toMatchObject([{ id: 3 }]);
-    expect(node.sessionDown("a", "replaced").request(4).posts).toMatchObject(GREETINGS);
+    expect(node.request(3).sent()).toMatchObject([{ id: 3 }]);
+    expect(node.sessionDown("a", "replaced").request(4).sent()).toMatchObject(GREETINGS);
   });
 
   test("are not sent to a member that is leaving", () => {
     const node = fresh().request(1).request(2, OWNED).receive("a", { type: "leaving" });
-    expect(node.greetedBy("a").posts).toEqual([{ to: "a", type: "released" }]);
+    expect(node.greetedBy("a").sent()).toEqual([{ to: "a", type: "released" }]);
     expect(node.events).toMatchObject(failed("ERR_UNKNOWN_MEMBER", false, { id: 1 }));
     expect(node.run(10).events).toEqual([{ type: "requestOwnerWanted", id: 2 }]);
   });
@@ -449,14 +448,14 @@ describe("the first requests in a session", () => {
     const node = fresh().request(1).request(2, OWNED).sessionDown("a", "refused");
     expect(node.events).toMatchObject(failed("ERR_SEND", false, { id: 1 }));
     node.run(10).command({ type: "route", id: 2, to: "b" }).greetedBy("b");
-    expect(node.posts).toMatchObject([{ to: "b", isRetry: false }]);
+    expect(node.sent()).toMatchObject([{ to: "b", isRetry: false }]);
   });
 
   test("are never sent after their timeout or cancellation", () => {
     const node = fresh().request(1).request(2).command({ type: "cancel", id: 2 });
     expect(node.run(1000).events).toMatchObject(failed("ERR_TIMEOUT", false, { id: 1 }));
-    expect(node.request(3).posts).toEqual([]);
-    expect(node.greetedBy("a").posts).toMatchObject([{ id: 3 }]);
+    expect(node.request(3).sent()).toEqual([]);
+    expect(node.greetedBy("a").sent()).toMatchObject([{ id: 3 }]);
   });
 
   test("count towards the limit of waiting bytes", () => {
@@ -465,17 +464,17 @@ describe("the first requests in a session", () => {
     node.request(1, half).request(2, half);
     expect(node.request(3).events).toMatchObject(failed("ERR_QUEUE_FULL", false));
     expect(node.command({ type: "cancel", id: 1 }).request(4, half).events).toEqual([]);
-    expect(node.greetedBy("a").request(5).posts).toHaveLength(1);
+    expect(node.greetedBy("a").request(5).sent()).toHaveLength(1);
   });
 
   test("make their caller a partner of the receiver, without an event", () => {
     const reply = { type: "refusal", id: 0 };
     const node = start().requestedBy("a", 0, { handler: "" });
-    expect([node.posts, node.events]).toMatchObject([[reply], []]);
-    expect(node.command({ type: "drain" }).posts).toEqual([{ to: "a", type: "leaving" }]);
+    expect([node.sent(), node.events]).toMatchObject([[reply], []]);
+    expect(node.command({ type: "drain" }).sent()).toEqual([{ to: "a", type: "leaving" }]);
     expect(node.receive("a", { type: "released" }).events).toEqual(DRAINED);
     node.requestedBy("b", 0, { handler: "" });
-    expect(node.posts).toMatchObject([{ to: "b", type: "leaving" }, reply]);
+    expect(node.sent()).toMatchObject([{ to: "b", type: "leaving" }, reply]);
   });
 });
 

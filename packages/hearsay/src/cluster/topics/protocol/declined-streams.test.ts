@@ -25,7 +25,7 @@ describe("a subscriber with a full reader", () => {
         .batch(5, 1)
         .take(/received/),
     ).toEqual(["received 101"]);
-    const orphan = full().peerDown(PUBLISHER, "left").batch(5, 1, HELD);
+    const orphan = full().down(PUBLISHER, "left").batch(5, 1, HELD);
     expect(orphan.take(/received/)).toEqual(["received 101"]);
   });
 
@@ -42,9 +42,8 @@ describe("a subscriber with a full reader", () => {
     const ids = Array.from({ length: 60 }, (_, i) => 100 - i);
     for (const id of ids) node.batch(5, 1, { ...HELD, stream: { ...STREAM, id } });
     const fetched = (command: typeof HAS_ROOM | typeof KEEPS_UP) => {
-      node.posted.length = 0;
-      const { posted } = node.command(command).run(0);
-      return new Set(posted.flatMap((one) => (one.type === "graftStream" ? one.id : [])));
+      const grafts = node.step(() => node.command(command).run(0)).sent("graftStream");
+      return new Set(grafts.map(({ id }) => id));
     };
     expect(fetched(HAS_ROOM)).toEqual(new Set(ids.slice(0, 16)));
     expect(fetched(HAS_ROOM)).toEqual(new Set(ids.slice(16, 32)));
@@ -52,15 +51,19 @@ describe("a subscriber with a full reader", () => {
   });
 
   test("fetches the stream of a publisher that is gone", () => {
-    const node = declining().run(0).peerDown(PUBLISHER, "failed").command(FULL);
+    const node = declining().run(0).down(PUBLISHER, "failed").command(FULL);
     expect(node.timeline(0, /graft/)).toEqual(["@0 5: graft 1"]);
   });
 
   test("accepts the batches of a publisher that shuts down, and tells its own subtree", () => {
     const goal = { stream: STREAM, head: 1, number: 101, ageMs: 0, isFinal: true };
     const node = subscriber([1]).command(FULL).batch(5, 1, HELD).run(0);
-    node.from(5, { type: "streamMulticast", ...goal, id: 55, reach: 100 });
-    expect(node.posted.at(-1)).toMatchObject({ type: "streamMulticast", to: 1, isFinal: true });
+    node.receive(5, { type: "streamMulticast", ...goal, id: 55, reach: 100 });
+    expect(node.history.sent().at(-1)).toMatchObject({
+      type: "streamMulticast",
+      to: 1,
+      isFinal: true,
+    });
     expect(node.timeline(0, /graft/)).toEqual(["@0 5: graft 1"]);
     node.batch(5, 1, HELD).batch(5, 2, HELD);
     expect(node.take(/received/)).toEqual(["received 101"]);
@@ -73,14 +76,14 @@ describe("a subscriber with a full reader", () => {
 });
 
 test("a relay forwards the publisher's promise to hold a batch", () => {
-  const { posted } = subscriber([1]).batch(5, 1, { ...HELD, reach: 100 });
-  expect(posted.find(({ type }) => type === "run")).toMatchObject({ to: 1, isHeld: true });
+  const node = subscriber([1]).batch(5, 1, { ...HELD, reach: 100 });
+  expect(node.sent("run")[0]).toMatchObject({ to: 1, isHeld: true });
 });
 
 describe("a publisher", () => {
   const LARGE = { payloads: packed(1, 10_000) };
   const start = () => publisher([1]).publish(1, LARGE);
-  const declined = (node = start()) => node.from(1, { type: "streamDeclined", id: node.id });
+  const declined = (node = start()) => node.receive(1, { type: "streamDeclined", id: node.id });
   /** Evicts the log, and requests the first batch. */
   const refetch = (node: ScriptedPubSub) =>
     node
@@ -90,8 +93,8 @@ describe("a publisher", () => {
       .take(/batch|gone/);
 
   test("promises to hold only what follows the first 8 KiB of a paced stream", () => {
-    const promises = ({ posted }: ScriptedPubSub) =>
-      posted.filter((one) => one.type === "run" && one.isHeld === true).length;
+    const promises = ({ history }: ScriptedPubSub) =>
+      history.sent("run").filter(({ isHeld }) => isHeld === true).length;
     expect(promises(publisher([1]).publish(20))).toBe(4);
     expect(promises(start())).toBe(1);
     expect(promises(publisher([1]).publish(20, { ...LARGE, pace: "fastest" }))).toBe(0);
@@ -117,7 +120,7 @@ describe("a publisher", () => {
   });
 
   test("holds a declined batch while its subscriber is paused for 3 s", () => {
-    const node = declined().from(1, {
+    const node = declined().receive(1, {
       type: "readersBehind",
       topic: "t",
       isAny: true,
@@ -148,7 +151,8 @@ describe("a publisher", () => {
     const finals = (node: ScriptedPubSub, topic?: string) =>
       node
         .command({ type: "handOver", topic, ticket: 1 })
-        .posted.flatMap((one) => (one.type === "streamMulticast" ? one.isFinal === true : []));
+        .history.sent()
+        .flatMap((one) => (one.type === "streamMulticast" ? one.isFinal === true : []));
     expect(finals(start())).toEqual([true]);
     expect(finals(start().run(5000))).toEqual([]);
     expect(finals(declined().run(100_000), "t")).toEqual([false]);

@@ -70,13 +70,13 @@ test.for([
 });
 
 test("a reported loss is remembered after its publisher has gone, so it is reported once", () => {
-  const node = keeping(9, subscriber()).peerDown(PUBLISHER, "left").gone(5, 2).gone(5, 2);
+  const node = keeping(9, subscriber()).down(PUBLISHER, "left").gone(5, 2).gone(5, 2);
   expect(node.take(/lost/)).toEqual(["lost 2 of 1-102"]);
 });
 
 test("a publisher that returns with an earlier epoch counts as live", () => {
   const node = keeping(9, subscriber()).batch(1, 1, { stream: { ...STREAM, id: 8, epoch: 2 } });
-  node.peerDown(PUBLISHER, "left").members.add(PUBLISHER);
+  node.down(PUBLISHER, "left").members.add(PUBLISHER);
   expect(remembers(node.gone(PUBLISHER, 2, 1), STREAM.id)).toBe(true);
 });
 

@@ -20,8 +20,16 @@ describe("a publisher", () => {
     const node = publisher([1, 2]).publish(1, { count: 3 });
     node.publish(1, { askAfterMs: 40, trace: "x" });
     expect(node.take()).toEqual(["1: batch 1-3", "2: batch 1-3", "1: batch 4", "2: batch 4"]);
-    expect(node.posted[2]).toMatchObject({ number: 104, hops: 1, askAfterMs: 40, trace: "x" });
-    expect(node.posted[0]).toMatchObject({ askAfterMs: 0, stream: { origin: "self", epoch: 1 } });
+    expect(node.history.sent()[2]).toMatchObject({
+      number: 104,
+      hops: 1,
+      askAfterMs: 40,
+      trace: "x",
+    });
+    expect(node.history.sent()[0]).toMatchObject({
+      askAfterMs: 0,
+      stream: { origin: "self", epoch: 1 },
+    });
     expect(node.machine.deadline).toBe(NEVER);
   });
 
@@ -88,7 +96,7 @@ describe("a graft", () => {
     expect(node.graft(5, 4).take()).toEqual(["5: batch 3-4 grafted", "5: batch 5-6 grafted"]);
     expect(node.publish().take()).toEqual(["1: batch 7", "5: batch 7 grafted"]);
     node.graft(6, 7).clear();
-    for (const peer of [1, 5]) node.from(peer, { type: "pruneStream", id: node.id });
+    for (const peer of [1, 5]) node.receive(peer, { type: "pruneStream", id: node.id });
     expect(node.publish().take()).toEqual(["1: batch 8", "6: batch 8 grafted"]);
   });
 
@@ -108,7 +116,7 @@ describe("a graft", () => {
   test("rewinds an edge of the tree, and understates ages by a tenth", () => {
     const node = publisher([1]).publish().run(1000).clear();
     expect(node.graft(1, 0).take()).toEqual(["1: batch 1"]);
-    expect(node.posted.at(-1)).toMatchObject({ ageMs: 900 });
+    expect(node.history.sent().at(-1)).toMatchObject({ ageMs: 900 });
   });
 
   test("is refused beyond the head, for an unknown stream, and from a non-member", () => {
@@ -139,7 +147,7 @@ describe("the log", () => {
       "12: batch 3-5 grafted",
       "12: batch 6 grafted",
     ]);
-    expect(node.posted.at(-3)).toMatchObject({ number: 102, ageMs: 90 });
+    expect(node.history.sent().at(-3)).toMatchObject({ number: 102, ageMs: 90 });
   });
 
   test("keeps at most maxBytes, including traces", () => {
@@ -181,11 +189,11 @@ describe("back-pressure", () => {
   test("lasts while the only subscriber is stuck and lacks a batch, until it is dead", () => {
     const node = blocked([1]).silence(1).run(5000);
     expect([node.mustWait, node.publish().mustWait]).toEqual([false, true]);
-    expect([node.clear().peerDown(1, "failed").take(), node.mustWait]).toEqual([
+    expect([node.clear().down(1, "failed").take(), node.mustWait]).toEqual([
       ["subscribersFree"],
       false,
     ]);
-    expect(blocked([1]).peerDown(1, "failed").machine.deadline).toBe(NEVER);
+    expect(blocked([1]).down(1, "failed").machine.deadline).toBe(NEVER);
   });
 
   test.for([
@@ -335,7 +343,7 @@ describe("among many subscribers", () => {
       `@${at} 7: have 1 reach 10`,
     ]);
     expect(node.session("sessionFree", 7).take(/flush/)).toEqual(["7: flush"]);
-    expect(node.session("flushed", 7).take(/:/)).toEqual(["7: have 1 reach 60"]);
+    expect(node.session("flushed", 7, { ticket: 0 }).take(/:/)).toEqual(["7: have 1 reach 60"]);
     expect(node.session("sessionFree", 7).take(/flush/)).toEqual([]);
   });
 
@@ -345,7 +353,7 @@ describe("among many subscribers", () => {
   });
 
   test("a substitute is watched too, and a dead relay no longer", () => {
-    const node = unacknowledged().peerDown(7, "failed");
+    const node = unacknowledged().down(7, "failed");
     node.unacknowledged.set(8, node.now);
     expect(node.timeline(2000, /flush/)).toEqual(["@800 8: flush"]);
   });
@@ -399,7 +407,7 @@ describe("a hand-over", () => {
     expect(waiting().timeline(2000)).toEqual(["@250 1: flush", "@750 handed over 3"]);
     expect(
       waiting()
-        .peerDown(1, "failed")
+        .down(1, "failed")
         .take(/handed/),
     ).toHaveLength(1);
     expect(

@@ -36,24 +36,24 @@ describe("a subscriber whose readers are behind", () => {
 describe("a publisher", () => {
   test("waits for any reader, or with the pace fastest only for all readers", () => {
     const node = publisher([1, 2]).publish();
-    expect(waits(node.from(1, told(true, true)))).toEqual(["slowest"]);
-    expect(waits(node.from(2, told(true)))).toEqual(["slowest"]);
-    expect(waits(node.from(2, told(true, true)))).toEqual(["slowest", "fastest"]);
+    expect(waits(node.receive(1, told(true, true)))).toEqual(["slowest"]);
+    expect(waits(node.receive(2, told(true)))).toEqual(["slowest"]);
+    expect(waits(node.receive(2, told(true, true)))).toEqual(["slowest", "fastest"]);
     expect(waits(node.subscribe())).toEqual(["slowest"]);
     expect(waits(node.command(own("all")))).toEqual(["slowest", "fastest"]);
-    expect(waits(node.from(1, told(false)).from(2, told(false)))).toEqual(["slowest"]);
+    expect(waits(node.receive(1, told(false)).receive(2, told(false)))).toEqual(["slowest"]);
     expect(waits(node.command(own("none")))).toEqual([]);
   });
 
   test("continues 5 s after the latest request, or when the subscriber is gone", () => {
-    const node = () => publisher([1]).publish().from(1, told(true));
-    const renewed = node().run(1000).from(1, told(true));
+    const node = () => publisher([1]).publish().receive(1, told(true));
+    const renewed = node().run(1000).receive(1, told(true));
     expect([renewed.timeline(9000), waits(renewed)]).toEqual([["@5000 subscribersFree"], []]);
-    expect(waits(node().peerDown(1, "failed"))).toEqual([]);
+    expect(waits(node().down(1, "failed"))).toEqual([]);
     expect(waits(node().sessionDown(1, "refused"))).toEqual([]);
   });
 
   test("keeps no request for a topic on which it does not publish", () => {
-    expect(waits(publisher([1]).from(1, told(true)))).toEqual([]);
+    expect(waits(publisher([1]).receive(1, told(true)))).toEqual([]);
   });
 });

@@ -58,8 +58,13 @@ describe("a subscription", () => {
 describe("a batch", () => {
   test("is delivered once and in order, with its origin", () => {
     const node = subscriber().batch(1, 1, { count: 2, ageMs: 4, trace: "x" });
-    expect(node.events.at(-1)).toMatchObject({ topic: "t", origin: "n20", epoch: 1, hops: 2 });
-    expect(node.events.at(-1)).toMatchObject({ ageMs: 4, trace: "x", payloads: packed(2) });
+    expect(node.history.events.at(-1)).toMatchObject({
+      topic: "t",
+      origin: "n20",
+      epoch: 1,
+      hops: 2,
+    });
+    expect(node.history.events.at(-1)).toMatchObject({ ageMs: 4, trace: "x", payloads: packed(2) });
     node.batch(1, 2).batch(1, 3);
     expect(node.take()).toEqual(["received 101-102", "drop repeated", "received 103"]);
     expect(node.machine.deadline).toBe(NEVER);
@@ -69,24 +74,29 @@ describe("a batch", () => {
     const node = subscriber()
       .batch(1, 1, { count: 0 })
       .batch(1, 1, { payloads: packed(2) });
-    node.handle({ type: "message", peer: 1, message: { type: "pruneStream", id: 7 } });
+    node.receive(1, { type: "pruneStream", id: 7 }, "link");
     expect(node.take()).toEqual(["drop malformed", "drop malformed", "drop notLinked"]);
   });
 
   test("after a gap is dropped, and its sender is asked at once", () => {
     const node = subscriber().batch(PUBLISHER, 2, { count: 2 });
     expect(node.run(0).take()).toEqual(["drop afterGap", "20: graft 1"]);
-    node.peerDown(PUBLISHER, "left");
+    node.down(PUBLISHER, "left");
     expect(node.run(7000).take(/lost/)).toEqual(["lost 3 of 1-103"]);
   });
 
   test("is relayed within its reach, with its age and one more hop", () => {
     const node = subscriber(MANY).batch(15, 1, { reach: 25, ageMs: 100, askAfterMs: 70 });
     expect(node.take(/batch/)).toEqual(["2: batch 1 reach 5", "1: batch 1 reach 10"]);
-    expect(node.posted[0]).toMatchObject({ hops: 3, ageMs: 90, askAfterMs: 70, number: 101 });
+    expect(node.history.sent()[0]).toMatchObject({
+      hops: 3,
+      ageMs: 90,
+      askAfterMs: 70,
+      number: 101,
+    });
     node.batch(15, 2, { reach: 15, hops: 0xffff });
     expect(node.take(/:/)).toEqual(["1: batch 2 reach 5"]);
-    expect(node.posted.at(-1)).toMatchObject({ hops: 0xffff });
+    expect(node.history.sent().at(-1)).toMatchObject({ hops: 0xffff });
   });
 
   test("avoids a relay that was degraded while the stream was idle", () => {
@@ -232,7 +242,7 @@ describe("a gap", () => {
   });
 
   test("waits anew for a source after progress", () => {
-    const node = subscriber().have(PUBLISHER, 3).run(0).peerDown(PUBLISHER, "left").run(4000);
+    const node = subscriber().have(PUBLISHER, 3).run(0).down(PUBLISHER, "left").run(4000);
     expect(node.batch(9, 1).timeline(9000, /lost/)).toEqual(["@5000 lost 2 of 102-103"]);
   });
 
@@ -244,7 +254,7 @@ describe("a gap", () => {
   test.for<[string, (node: ScriptedPubSub) => ScriptedPubSub]>([
     ["lacks the stream", (node) => node.gone(5, 0)],
     ["loses its session", (node) => node.sessionDown(5, "replaced")],
-    ["fails", (node) => node.peerDown(5, "failed")],
+    ["fails", (node) => node.down(5, "failed")],
   ])("asks the next source at once if the first %s", ([, lose]) => {
     const node = lose(asking().have(6, 3, { waitMs: 10 }));
     expect(node.timeline(999, /graft/)).toEqual(["@0 6: graft 1"]);
@@ -252,7 +262,7 @@ describe("a gap", () => {
 
   test("asks a restarted source again", () => {
     const node = subscriber().have(PUBLISHER, 3).run(5000);
-    node.fromDirectory({ type: "restarted", peer: PUBLISHER });
+    node.fromDirectory({ type: "restarted", peer: node.peer(PUBLISHER) });
     expect(node.timeline(1500)).toEqual(["@1000 20: graft 1"]);
   });
 
@@ -289,9 +299,9 @@ describe("a gap", () => {
   });
 
   test.for<[string, number, (node: ScriptedPubSub) => ScriptedPubSub]>([
-    ["has left", 7000, (node) => node.peerDown(PUBLISHER, "left")],
+    ["has left", 7000, (node) => node.down(PUBLISHER, "left")],
     ["refuses connections", 6000, (node) => node.sessionDown(PUBLISHER, "refused")],
-    ["is unreachable", 61_000, (node) => node.peerDown(PUBLISHER, "failed")],
+    ["is unreachable", 61_000, (node) => node.down(PUBLISHER, "failed")],
   ])("whose publisher %s is given up after %i ms", ([, ms, end]) => {
     const node = end(subscriber().have(PUBLISHER, 3).run(0));
     expect(node.timeline(99_000, /lost/)).toEqual([`@${ms} lost 3 of 1-103`]);
@@ -299,18 +309,18 @@ describe("a gap", () => {
   });
 
   test("waits anew after another source has appeared", () => {
-    const node = subscriber().have(PUBLISHER, 3).run(0).peerDown(PUBLISHER, "left").run(4000);
+    const node = subscriber().have(PUBLISHER, 3).run(0).down(PUBLISHER, "left").run(4000);
     node.have(5, 2).run(0).gone(5, 0);
     expect(node.timeline(9000, /lost/)).toEqual(["@6000 lost 3 of 1-103"]);
   });
 
   test("asks the other subscribers again after progress", () => {
-    const node = subscriber([1]).have(PUBLISHER, 3).run(0).peerDown(PUBLISHER, "left").run(2000);
+    const node = subscriber([1]).have(PUBLISHER, 3).run(0).down(PUBLISHER, "left").run(2000);
     expect(node.batch(1, 1, GRAFTED).timeline(999, /graft/)).toEqual(["@0 1: graft 2"]);
   });
 
   test("of history without a source is forgotten, so a later source can still fill it", () => {
-    const node = subscriber().have(PUBLISHER, 3, { ageMs: 1 }).run(0).peerDown(PUBLISHER, "left");
+    const node = subscriber().have(PUBLISHER, 3, { ageMs: 1 }).run(0).down(PUBLISHER, "left");
     expect(
       node
         .run(9000)
@@ -366,11 +376,11 @@ describe("the successor on the ring", () => {
   });
 
   test.for<[string, (node: ScriptedPubSub) => ScriptedPubSub]>([
-    ["fails", (node) => node.peerDown(PUBLISHER, "failed")],
+    ["fails", (node) => node.down(PUBLISHER, "failed")],
     ["loses its session", (node) => node.sessionDown(PUBLISHER, "refused")],
-    ["restarts", (node) => node.fromDirectory({ type: "restarted", peer: PUBLISHER })],
+    ["restarts", (node) => node.fromDirectory({ type: "restarted", peer: node.peer(PUBLISHER) })],
   ])("is told when such a publisher %s", ([, end]) => {
-    const node = direct().run(999).peerDown(9, "failed");
+    const node = direct().run(999).down(9, "failed");
     expect(end(node).take(/have/)).toEqual(["2: have 1 wait 1"]);
   });
 
@@ -398,7 +408,7 @@ describe("the multicast of a hand-over", () => {
   test("is acknowledged when the topic closes, or the gap is given up", () => {
     const waiting = () => subscriber().wave(9, 2).wave(8, 2);
     expect(waiting().subscribe(false).take(/echo/)).toEqual(["9: echo 55", "8: echo 55"]);
-    const node = waiting().peerDown(PUBLISHER, "left").gone(9, 0).gone(8, 0);
+    const node = waiting().down(PUBLISHER, "left").gone(9, 0).gone(8, 0);
     expect(node.run(9000).take(/echo/)).toHaveLength(2);
   });
 

@@ -1,22 +1,14 @@
 import { expect, test } from "vitest";
-import { NEVER, Sfc32 } from "../../../core/kernel/index.ts";
-import type {
-  Address,
-  Instant,
-  NodeSignal,
-  PeerId,
-  Peers,
-  SessionInput,
-} from "../../../core/kernel/index.ts";
+import { Scripted } from "../../../core/composition/test/scripted.ts";
+import { NEVER, NO_PEER } from "../../../core/kernel/index.ts";
+import type { Address, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { AgreementProtocol } from "./agreement.ts";
 import { MAP_RING_PREFIX, NO_POSITION, setRecord } from "./replicated-state.ts";
 import { voterFileOf } from "./consensus/vote-file.ts";
-import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
+import type { AgreementEvent, OpenRingCommand } from "./events.ts";
 import { takenTick } from "./grants/tick-memory.ts";
 import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
 import type { AgreementMessage, RingAnnouncement } from "./wire.ts";
-
-type Handle = Parameters<AgreementProtocol["handle"]>;
 
 const RING = `${MAP_RING_PREFIX}map`;
 const [B, C] = [2, 3] as [PeerId, PeerId];
@@ -29,56 +21,27 @@ const PEERS = {
 const POSITION = new LedRing().replicated.position;
 
 /** The protocol of node a, with the members b and c. It has started 20 seconds ago. */
-class Harness {
-  readonly protocol = new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 });
-  readonly events: AgreementEvent[] = [];
-  readonly links = new Map<PeerId, boolean>();
-  readonly #sent: AgreementMessage[] = [];
-  readonly #context: [Instant, Handle[2], Handle[3]] = [
-    20_000 as Instant,
-    new Sfc32(1),
-    {
-      post: (peer: PeerId, message: AgreementMessage) => peer === B && this.#sent.push(message),
-      notify: (event: AgreementEvent) => this.events.push(event),
-      expect: (peer: PeerId, isNeeded: boolean) => this.links.set(peer, isNeeded),
-      signal() {},
-      drop() {},
-    } as unknown as Handle[3],
-  ];
-
+class Harness extends Scripted<AgreementProtocol, AgreementEvent, number> {
   constructor() {
-    for (const peer of [B, C]) this.signal({ type: "peerUp", peer });
+    super(() => new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 }));
+    this.at(20_000).up(B, C);
+  }
+
+  /** The messages of the latest step to b. */
+  get toB(): AgreementMessage[] {
+    return this.effectsOf("post").flatMap(({ peer, message }) => (peer === B ? [message] : []));
+  }
+
+  get expectsB(): boolean | undefined {
+    return this.history.effectsOf("expect").findLast(({ peer }) => peer === B)?.isExpected;
   }
 
   at(ms: number): this {
-    this.#context[0] = ms as Instant;
-    return this;
+    return this.pause(ms - this.now);
   }
 
-  /** Returns the messages that the input makes the node send to b. */
-  handle(input: object): AgreementMessage[] {
-    this.protocol.handle(input as Handle[0], ...this.#context);
-    return this.#sent.splice(0);
-  }
-
-  signal(signal: Partial<NodeSignal>) {
-    return this.handle({ type: "signal", signal });
-  }
-
-  command(command: AgreementCommand) {
-    return this.handle({ type: "command", command });
-  }
-
-  receive(message: AgreementMessage, peer = B) {
-    return this.handle({ type: "message", peer, message, isPosted: true });
-  }
-
-  endSession(reason: string) {
-    this.protocol.handleSession(
-      { type: "sessionDown", peer: B, reason } as SessionInput,
-      ...this.#context,
-    );
-    return this.#sent.splice(0);
+  hear(message: AgreementMessage, peer = B): this {
+    return this.receive(peer, message);
   }
 
   open(more: Partial<OpenRingCommand> = {}) {
@@ -97,7 +60,7 @@ class Harness {
   }
 
   ask(position = NO_POSITION, term = 0) {
-    return this.receive({
+    return this.hear({
       type: "canvass",
       ring: RING,
       rule: "majority",
@@ -108,13 +71,7 @@ class Harness {
   }
 
   announce(more: Partial<RingAnnouncement> = {}) {
-    return this.receive(new LedRing().announcement({ ring: RING, ...more }));
-  }
-
-  eventsOf<Type extends AgreementEvent["type"]>(type: Type) {
-    return this.events.filter(
-      (event): event is AgreementEvent & { type: Type } => event.type === type,
-    );
+    return this.hear(new LedRing().announcement({ ring: RING, ...more }));
   }
 }
 
@@ -141,8 +98,8 @@ function restarted(): Harness {
 test("a node outside a ring names the ring's leader and voters until the ring ends", () => {
   const node = new Harness();
   node.announce({ historyId: 7, term: 3, witnesses: ["b", "c"], processes: ["pb", "pc"] });
-  node.signal({ type: "peerDown", peer: B, reason: "left" });
-  expect(node.ask()).toMatchObject([
+  node.down(B, "left");
+  expect(node.ask().toB).toMatchObject([
     {
       rule: "",
       attempt: 1,
@@ -154,97 +111,91 @@ test("a node outside a ring names the ring's leader and voters until the ring en
     },
   ]);
   node.announce({ hasEnded: true });
-  expect(node.eventsOf("ringAsked")).toHaveLength(2);
-  expect(node.ask()).toMatchObject([{ leaderName: "", witnesses: [] }]);
+  expect(node.history.eventsOf("ringAsked")).toHaveLength(2);
+  expect(node.ask().toB).toMatchObject([{ leaderName: "", witnesses: [] }]);
 });
 
 test("a young process answers that it may still open the ring", () => {
   const node = new Harness();
-  node.handle({ type: "start" });
-  expect(node.ask()).toMatchObject([{ isStarting: true }]);
+  node.start();
+  expect(node.ask().toB).toMatchObject([{ isStarting: true }]);
 });
 
 test("a message outside a session is dropped", () => {
-  expect(
-    new Harness().handle({
-      type: "message",
-      peer: B,
-      message: { type: "dismiss", id: 1, name: "d" },
-    }),
-  ).toEqual([]);
+  expect(new Harness().receive(B, { type: "dismiss", id: 1, name: "d" }, "link").toB).toEqual([]);
 });
 
 test("no map is bootstrapped while the vote files are being read", () => {
   const node = new Harness();
   node.command({ type: "readingVotes", isReading: true });
-  expect([node.ask(), node.ask(POSITION)]).toMatchObject([[], [{ isStarting: true }]]);
+  expect([node.ask().toB, node.ask(POSITION).toB]).toMatchObject([[], [{ isStarting: true }]]);
   node.command({ type: "readingVotes", isReading: false });
-  expect(node.ask()).toHaveLength(1);
+  expect(node.ask().toB).toHaveLength(1);
 });
 
 test("the replicated state of a crashed process makes candidates wait, until it is discarded", () => {
   const node = storing("abc");
-  expect([node.ask(), node.ask(POSITION)]).toMatchObject([
+  expect([node.ask().toB, node.ask(POSITION).toB]).toMatchObject([
     [{ attempt: 0, offline: { name: "a", position: POSITION } }],
     [{ isStarting: true }],
   ]);
   node.command({ type: "discard", ring: RING });
-  expect(node.ask()).toMatchObject([{ attempt: 1, isStarting: false }]);
+  expect(node.ask().toB).toMatchObject([{ attempt: 1, isStarting: false }]);
 });
 
 test("a node passes on the most advanced crashed state, until the ring has a leader", () => {
   const node = new Harness();
   node.open({ hasDisk: false });
   for (const version of [1, 3, 2])
-    node.receive(
+    node.hear(
       new LedRing().status("b", {
         ring: RING,
         attempt: 0,
         offline: { name: "b", rule: "majority", position: { ...POSITION, version } },
       }),
     );
-  expect(node.ask()).toMatchObject([{ offline: { position: { version: 3 } } }]);
+  expect(node.ask().toB).toMatchObject([{ offline: { position: { version: 3 } } }]);
   node.announce();
-  expect(node.ask()).toMatchObject([{ offline: undefined }]);
+  expect(node.ask().toB).toMatchObject([{ offline: undefined }]);
 });
 
 test("a file that is read after its ring was opened is outdated", () => {
   const node = restarted();
   node.command({ type: "stored", ring: RING, bytes: fileOf("abc") });
-  expect(node.protocol.hasCrashedLedger(RING)).toBe(false);
+  expect(node.machine.hasCrashedLedger(RING)).toBe(false);
 });
 
 test("a vote for an outdated candidate carries the stored records, unless the ring has been opened", () => {
   const node = storing("bc");
   node.command({ type: "lent", ring: RING });
-  expect(node.ask(NO_POSITION, 2)).toEqual([]);
+  expect(node.ask(NO_POSITION, 2).toB).toEqual([]);
   const read = {
-    ...node.eventsOf("votesNeeded")[0]!,
+    ...node.history.eventsOf("votesNeeded")[0]!,
     type: "votesRead",
     bytes: fileOf("bc"),
   } as const;
-  expect(node.command(read)).toMatchObject([{ term: 1, copy: { records: [SAMPLE_RECORD] } }]);
+  expect(node.command(read).toB).toMatchObject([{ term: 1, copy: { records: [SAMPLE_RECORD] } }]);
   node.open();
-  expect(node.command(read)).toEqual([]);
+  expect(node.command(read).toB).toEqual([]);
 });
 
 test("announced successors are reported for storage, and outlast the opening of an older file", () => {
   const node = storing("bc");
   const successors = { term: 2, names: ["d"] };
   node.announce({ witnesses: ["d"], processes: [""] });
-  expect(node.eventsOf("ringContinued")).toMatchObject([{ successors }]);
+  expect(node.history.eventsOf("ringContinued")).toMatchObject([{ successors }]);
   node.open({ saved: fileOf("bc") });
-  expect(node.ask()).toMatchObject([{ copy: { successors } }]);
+  expect(node.ask().toB).toMatchObject([{ copy: { successors } }]);
 });
 
 test("a node with a failing disk does not vote, and lets no candidate pass over its replicated state", () => {
   const node = restarted();
   node.command({ type: "saveFailed", ring: RING });
-  expect([node.ask(), node.ask({ ...POSITION, term: 0 }), node.ask(POSITION, 2)]).toMatchObject([
-    [],
-    [],
-    [{ isVote: false, isStarting: true }],
-  ]);
+  expect([
+    node.ask().toB,
+    node.ask({ ...POSITION, term: 0 }).toB,
+    node.ask(POSITION, 2).toB,
+  ]).toMatchObject([[], [], [{ isVote: false, isStarting: true }]]);
 });
 
 test.for(["saved", "saveFailed"] as const)(
@@ -253,14 +204,14 @@ test.for(["saved", "saveFailed"] as const)(
     const node = restarted();
     node.ask(POSITION, 2);
     node.command({ type: "close", ring: RING });
-    expect([node.eventsOf("ringLeft"), node.protocol.deadline]).toEqual([[], NEVER]);
-    expect(node.ask()).toMatchObject([{ copy: { position: POSITION } }]);
+    expect([node.history.eventsOf("ringLeft"), node.machine.deadline]).toEqual([[], NEVER]);
+    expect(node.ask().toB).toMatchObject([{ copy: { position: POSITION } }]);
     node.command({ type, ring: RING, count: 1 });
-    expect([node.eventsOf("ringLeft"), node.protocol.ring(RING)]).toMatchObject([
+    expect([node.history.eventsOf("ringLeft"), node.machine.ring(RING)]).toMatchObject([
       [{ wasAwake: true }],
       undefined,
     ]);
-    expect(node.ask()).toMatchObject([{ copy: { position: POSITION } }]);
+    expect(node.ask().toB).toMatchObject([{ copy: { position: POSITION } }]);
   },
 );
 
@@ -271,41 +222,41 @@ test.for(["nothing", "a state", "a leader", "a candidate"])(
     if (sign === "a leader") node.announce();
     node.open({ isDormant: true, saved: sign === "a state" ? fileOf("abc") : undefined });
     if (sign === "a candidate") node.ask();
-    expect(node.protocol.ring(RING)?.isDormant).toBe(sign === "nothing");
+    expect(node.machine.ring(RING)?.isDormant).toBe(sign === "nothing");
   },
 );
 
 test("a ring that is opened with another policy starts again", () => {
   const node = restarted();
-  expect(node.open({ rule: "all" })).toMatchObject([{ rule: "all", position: NO_POSITION }]);
+  expect(node.open({ rule: "all" }).toB).toMatchObject([{ rule: "all", position: NO_POSITION }]);
 });
 
 test("a candidate asks a replaced process again", () => {
-  expect(restarted().endSession("replaced")).toMatchObject([{ type: "canvass" }]);
+  expect(restarted().sessionDown(B, "replaced").toB).toMatchObject([{ type: "canvass" }]);
 });
 
 test("a follower keeps its link to the leader until the session ends", () => {
   const node = restarted();
   node.announce();
-  expect(node.links.get(B)).toBe(true);
-  node.endSession("refused");
-  expect([node.links.get(B), node.protocol.cluster.isGone("b")]).toEqual([false, true]);
+  expect(node.expectsB).toBe(true);
+  node.sessionDown(B, "refused");
+  expect([node.expectsB, node.machine.cluster.isGone("b")]).toEqual([false, true]);
   node.ask();
-  expect(node.protocol.cluster.isGone("b")).toBe(false);
+  expect(node.machine.cluster.isGone("b")).toBe(false);
 });
 
 test.for<[string, (node: Harness) => unknown]>([
-  ["answers", (node) => node.receive({ type: "dismissed", id: 1, isKnown: false })],
-  ["dies", (node) => node.signal({ type: "peerDown", peer: B })],
-  ["loses its session", (node) => node.endSession("refused")],
+  ["answers", (node) => node.hear({ type: "dismissed", id: 1, isKnown: false }).toB],
+  ["dies", (node) => node.down(B).toB],
+  ["loses its session", (node) => node.sessionDown(B, "refused").toB],
 ])("forceLeave of an unknown name completes once, when the last member %s", ([, act]) => {
   const node = new Harness();
-  expect(node.command({ type: "dismiss", id: 1, name: "d" })).toMatchObject([{ name: "d" }]);
-  node.receive({ type: "dismissed", id: 1, isKnown: false }, C);
-  expect(node.events).toEqual([]);
+  expect(node.command({ type: "dismiss", id: 1, name: "d" }).toB).toMatchObject([{ name: "d" }]);
+  node.hear({ type: "dismissed", id: 1, isKnown: false }, C);
+  expect(node.history.events).toEqual([]);
   act(node);
   act(node);
-  expect(node.events).toEqual([{ type: "memberDismissed", id: 1, isKnown: false }]);
+  expect(node.history.events).toEqual([{ type: "memberDismissed", id: 1, isKnown: false }]);
 });
 
 test.for([
@@ -319,8 +270,8 @@ test.for([
     const node = restarted();
     node.announce({ witnesses: ["witness"] });
     node.command({ type: "dismiss", id: 1, name });
-    expect(node.eventsOf("memberDismissed").length > 0).toBe(isKnown);
-    expect(node.receive({ type: "dismiss", id: 2, name })).toEqual([
+    expect(node.history.eventsOf("memberDismissed").length > 0).toBe(isKnown);
+    expect(node.hear({ type: "dismiss", id: 2, name }).toB).toEqual([
       { type: "dismissed", id: 2, isKnown },
     ]);
   },
@@ -333,12 +284,12 @@ test("a notice is acknowledged, invites a standby, and makes an open ring ask th
     leaderName: "b",
     serial: 1,
   };
-  expect(node.receive({ type: "notice", id: 1, reach: 0, notice })).toMatchObject([
+  expect(node.hear({ type: "notice", id: 1, reach: 0, notice }).toB).toMatchObject([
     { type: "noticed" },
   ]);
-  expect(node.events).toMatchObject([{ type: "ringAsked" }, { type: "standbyWanted" }]);
+  expect(node.history.events).toMatchObject([{ type: "ringAsked" }, { type: "standbyWanted" }]);
   node.open();
-  expect(node.receive({ type: "notice", id: 2, reach: 0, notice }).at(-1)).toMatchObject({
+  expect(node.hear({ type: "notice", id: 2, reach: 0, notice }).toB.at(-1)).toMatchObject({
     type: "canvass",
     attempt: 0,
   });
@@ -347,9 +298,9 @@ test("a notice is acknowledged, invites a standby, and makes an open ring ask th
 /** A newcomer whose bootstrap has failed three times. Both members name these witnesses. */
 function bootstrapping(witnesses: string[], node = new Harness()) {
   node.open({ hasDisk: false });
-  const ring = node.protocol.ring(RING)!;
+  const ring = node.machine.ring(RING)!;
   for (let i = 0; i < 10 && ring.failures < 3; i++) {
-    node.at(node.protocol.deadline).handle({ type: "timeout" });
+    node.wakeAt(node.machine.deadline);
     const status = new LedRing().status("b", {
       ring: RING,
       rule: "",
@@ -357,19 +308,19 @@ function bootstrapping(witnesses: string[], node = new Harness()) {
       attempt: ring.attempts,
       witnesses,
     });
-    for (const peer of [B, C]) node.receive(status, peer);
+    for (const peer of [B, C]) node.hear(status, peer);
   }
   return { node, ring };
 }
 
 test("forceLeave ends the wait for a missing witness", () => {
   const { node, ring } = bootstrapping(["d"]);
-  expect(node.protocol.haltOf(ring).missing).toEqual(["d"]);
+  expect(node.machine.haltOf(ring).missing).toEqual(["d"]);
   node.command({ type: "dismiss", id: 1, name: "d" });
   expect([
     ring.awaited,
-    node.protocol.cluster.isDismissed("d"),
-    node.eventsOf("memberDismissed"),
+    node.machine.cluster.isDismissed("d"),
+    node.history.eventsOf("memberDismissed"),
   ]).toMatchObject([undefined, true, [{ isKnown: true }]]);
 });
 
@@ -377,54 +328,54 @@ test("a list from discovery brings forward an election that has waited for it", 
   const node = new Harness();
   node.command({ type: "listed", listing: undefined });
   bootstrapping([], node);
-  const { deadline } = node.protocol;
+  const { deadline } = node.machine;
   const asOf = 0 as Instant;
   node.command({
     type: "listed",
     listing: { askedAt: asOf, asOf, hasSelf: true, addresses: [], refusing: [], overdue: [] },
   });
-  expect(node.protocol.deadline).toBeLessThan(deadline);
+  expect(node.machine.deadline).toBeLessThan(deadline);
 });
 
 test("evidence of an exit brings forward a failed election", () => {
   const { node } = bootstrapping(["d"]);
-  const { deadline } = node.protocol;
-  node.signal({ type: "processExited", peer: C, process: "c" });
-  expect(node.protocol.deadline).toBeLessThan(deadline);
-  expect(node.protocol.cluster.isGone("c")).toBe(true);
+  const { deadline } = node.machine;
+  node.signal("processExited", C, { process: "c" });
+  expect(node.machine.deadline).toBeLessThan(deadline);
+  expect(node.machine.cluster.isGone("c")).toBe(true);
 });
 
 test("finding and losing a leader are each reported", () => {
   const node = restarted();
   node.announce();
-  node.signal({ type: "peerDown", peer: B });
-  expect(node.eventsOf("ringChanged")).toHaveLength(3);
+  node.down(B);
+  expect(node.history.eventsOf("ringChanged")).toHaveLength(3);
 });
 
 test("a node that is paused beyond its lease loses its lock at the next input", () => {
   const node = new Harness();
-  for (const peer of [B, C]) node.signal({ type: "peerDown", peer, reason: "left" });
+  for (const peer of [B, C]) node.down(peer, "left");
   node.open({ hasDisk: false });
   node.command({ type: "claim", ring: RING, claim: new LedRing().claim("a", "lock:x") });
-  for (let ms = 21_000; ms <= 40_000; ms += 500) node.at(ms).handle({ type: "timeout" });
+  for (let ms = 21_000; ms <= 40_000; ms += 500) node.wakeAt(ms);
   expect([
-    node.eventsOf("claimGranted").length,
-    node.eventsOf("claimEnded"),
-    node.protocol.ring(RING)?.term,
+    node.history.eventsOf("claimGranted").length,
+    node.history.eventsOf("claimEnded"),
+    node.machine.ring(RING)?.term,
   ]).toEqual([1, [], 1]);
-  expect([40_000, 45_000].map((ms) => node.protocol.mayAct(RING, ms as Instant))).toEqual([
+  expect([40_000, 45_000].map((ms) => node.machine.mayAct(RING, ms as Instant))).toEqual([
     true,
     false,
   ]);
-  node.at(45_000).handle({ type: "timeout" });
-  expect(node.eventsOf("claimEnded")).toMatchObject([{ why: "leaseEnded" }]);
+  node.wakeAt(45_000);
+  expect(node.history.eventsOf("claimEnded")).toMatchObject([{ why: "leaseEnded" }]);
 });
 
 test("a ring can be opened again while its last write is in flight", () => {
   const node = restarted();
   node.ask(POSITION, 2);
   node.command({ type: "close", ring: RING });
-  expect(node.open({ saved: fileOf("abc") })).toMatchObject([{ type: "canvass" }]);
+  expect(node.open({ saved: fileOf("abc") }).toB).toMatchObject([{ type: "canvass" }]);
 });
 
 test("a node that has closed the ring, or whose disk fails, tells a leader that publishes to it", () => {
@@ -432,41 +383,41 @@ test("a node that has closed the ring, or whose disk fails, tells a leader that 
   failing.command({ type: "saveFailed", ring: RING });
   for (const node of [new Harness(), failing])
     expect(
-      node.receive({ type: "publish", ring: RING, term: 1, change: new LedRing().change() }),
+      node.hear({ type: "publish", ring: RING, term: 1, change: new LedRing().change() }).toB,
     ).toMatchObject([{ rule: "" }]);
 });
 
 test("an announcement invites a standby only if its leader wants voters", () => {
   const node = new Harness();
   for (const wants of [false, true]) node.announce({ wantsVoters: wants });
-  expect(node.eventsOf("standbyWanted")).toHaveLength(1);
+  expect(node.history.eventsOf("standbyWanted")).toHaveLength(1);
 });
 
 /** Node a has the address 1, and has just met its first member. */
 function withSeeds(...addresses: string[]): Harness {
   const node = new Harness();
   node.command({ type: "seeds", self: "1" as Address, addresses: addresses as Address[] });
-  node.signal({ type: "peerUp", peer: B });
+  node.up(B);
   return node;
 }
 
 /** Runs the timers until a time. Both members answer each poll as nodes that have just started. */
 function runUntil(node: Harness, ms: number): string[] {
   const lines: string[] = [];
-  while (node.protocol.deadline <= ms) {
-    const at = Math.max(20_000, node.protocol.deadline);
-    node.at(at).handle({ type: "timeout" });
-    for (let ring; (ring = node.protocol.ring(RING))?.role.election?.pending.size;) {
+  while (node.machine.deadline <= ms) {
+    const at = Math.max(20_000, node.machine.deadline);
+    node.wakeAt(at);
+    for (let ring; (ring = node.machine.ring(RING))?.role.election?.pending.size;) {
       const closed = { ring: RING, rule: "", position: NO_POSITION, term: 0, isStarting: true };
       const status = new LedRing().status("b", { ...closed, attempt: ring.attempts });
-      for (const peer of [B, C]) node.receive(status, peer);
+      for (const peer of [B, C]) node.hear(status, peer);
     }
-    if (node.events.splice(0).some(({ type }) => type === "seedCallDue")) lines.push(`call ${at}`);
+    if (node.takeOnly("seedCallDue").events.length > 0) lines.push(`call ${at}`);
   }
   return lines;
 }
 
-const roleOf = (node: Harness) => node.protocol.ring(RING)?.role.type;
+const roleOf = (node: Harness) => node.machine.ring(RING)?.role.type;
 
 test("a node with seeds bootstraps a ring 5 s after its first member, and then calls every 2 s", () => {
   const node = withSeeds("1", "2");
@@ -477,7 +428,7 @@ test("a node with seeds bootstraps a ring 5 s after its first member, and then c
   expect(roleOf(node)).toBe("leader");
   node.command({ type: "close", ring: RING });
   runUntil(node, 60_000);
-  expect(node.protocol.deadline).toBe(NEVER);
+  expect(node.machine.deadline).toBe(NEVER);
 });
 
 test("a node without seeds neither waits nor calls", () => {
@@ -493,18 +444,15 @@ test("a ring that silent seeds block calls them, and starts as soon as one refus
   expect(runUntil(node, 28_000)).toEqual(
     [20_000, 22_000, 24_000, 26_000, 28_000].map((ms) => `call ${ms}`),
   );
-  const halt = node.protocol.haltOf(node.protocol.ring(RING)!);
+  const halt = node.machine.haltOf(node.machine.ring(RING)!);
   expect(`${halt.words}. ${halt.cure}`).toMatch(/addresses 7, 8, 9.*retired/u);
-  node.at(28_000).handle({
-    type: "signal",
-    signal: { type: "dialEnded", address: "8", isSilent: false },
-  });
+  node.at(28_000).signal("dialEnded", NO_PEER, { address: "8", isSilent: false });
   runUntil(node, 28_100);
   expect(roleOf(node)).toBe("leader");
 });
 
 test.for([24_999, 25_000])("a node counts as starting until its wait has ended: %i ms", (ms) => {
-  expect(withSeeds("2").at(ms).ask()).toMatchObject([{ isStarting: ms < 25_000 }]);
+  expect(withSeeds("2").at(ms).ask().toB).toMatchObject([{ isStarting: ms < 25_000 }]);
 });
 
 const TRANSFER = {
@@ -516,29 +464,29 @@ const TRANSFER = {
 
 test.for<[string, (node: Harness) => unknown]>([
   ["they expire", (node) => node.at(23_000)],
-  ["the ring has a leader", (node) => node.announce()],
+  ["the ring has a leader", (node) => node.announce().toB],
 ])("a node outside a ring sends its kept ticks with a vote until %s", ([, arrange]) => {
   const node = new Harness();
-  node.receive(TRANSFER, C);
-  expect(node.ask(), "a pre-vote").toMatchObject([{ ticks: [] }]);
-  expect(node.ask(NO_POSITION, 1)).toMatchObject([{ ticks: TRANSFER.ticks }]);
+  node.hear(TRANSFER, C);
+  expect(node.ask().toB, "a pre-vote").toMatchObject([{ ticks: [] }]);
+  expect(node.ask(NO_POSITION, 1).toB).toMatchObject([{ ticks: TRANSFER.ticks }]);
   arrange(node);
-  expect(node.ask(NO_POSITION, 1)).toMatchObject([{ ticks: [] }]);
+  expect(node.ask(NO_POSITION, 1).toB).toMatchObject([{ ticks: [] }]);
 });
 
 test("a node passes on its kept ticks when it leaves, once, and not to their sender", () => {
   const node = new Harness();
-  expect(node.receive(TRANSFER, C)).toEqual([]);
-  expect(node.at(21_000).command({ type: "leave" })).toEqual([{ ...TRANSFER, forMs: 2000 }]);
-  expect(node.receive(TRANSFER, C)).toEqual([]);
-  expect(node.receive({ ...TRANSFER, ring: "from b" })).toEqual([]);
-  expect(node.receive({ ...TRANSFER, ring: "from c" }, C)).toHaveLength(1);
+  expect(node.hear(TRANSFER, C).toB).toEqual([]);
+  expect(node.at(21_000).command({ type: "leave" }).toB).toEqual([{ ...TRANSFER, forMs: 2000 }]);
+  expect(node.hear(TRANSFER, C).toB).toEqual([]);
+  expect(node.hear({ ...TRANSFER, ring: "from b" }).toB).toEqual([]);
+  expect(node.hear({ ...TRANSFER, ring: "from c" }, C).toB).toHaveLength(1);
 });
 
 test("a ring inherits the kept ticks of its own node", () => {
   const node = new Harness();
-  node.receive(TRANSFER);
+  node.hear(TRANSFER);
   node.open({ hasDisk: false });
-  expect(node.protocol.ring(RING)?.ticks).toMatchObject(TRANSFER.ticks);
-  expect(node.protocol.keptTicks.isEmpty).toBe(true);
+  expect(node.machine.ring(RING)?.ticks).toMatchObject(TRANSFER.ticks);
+  expect(node.machine.keptTicks.isEmpty).toBe(true);
 });

@@ -1,14 +1,13 @@
 import { expect, test } from "vitest";
-import { Sfc32 } from "../../../core/kernel/index.ts";
-import type { Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
+import { Scripted } from "../../../core/composition/test/scripted.ts";
+import type { PeerId, Peers } from "../../../core/kernel/index.ts";
 import { AgreementProtocol } from "./agreement.ts";
 import { Bundler } from "./bundler.ts";
+import type { AgreementEvent } from "./events.ts";
 import { MAX_BUNDLED } from "./limits.ts";
 import { snapshotOf } from "./replicated-state.ts";
 import { LedRing } from "./test/led-ring.ts";
 import type { AgreementMessage, Bundle } from "./wire.ts";
-
-type Handle = Parameters<AgreementProtocol["handle"]>;
 
 const B = 2 as PeerId;
 const PEERS = {
@@ -21,52 +20,30 @@ const RINGS = ["x", "y", "z"];
 const HEARTBEAT = { term: 1, round: 1, stamp: undefined, version: 1, leaseMs: 5000, graceMs: 6000 };
 
 /** The protocol of node a, which has three rings open. The test plays the member b. */
-class Harness {
-  readonly protocol = new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 });
-  readonly #rng = new Sfc32(1);
-  now = 20_000 as Instant;
-
+class Harness extends Scripted<AgreementProtocol, AgreementEvent, number> {
   constructor(isEligible: boolean) {
+    super(() => new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 }));
+    this.now = 20_000;
     const settings = { rule: "majority", isEligible, weight: 1, wallMs: 0, hasDisk: false };
-    for (const ring of RINGS)
-      this.handle({ type: "command", command: { type: "open", ring, ...settings } });
+    for (const ring of RINGS) this.command({ type: "open", ring, ...settings } as never);
   }
 
-  /** Returns the messages that the input makes the node send. */
-  handle(input: object): AgreementMessage[] {
-    const sent: AgreementMessage[] = [];
-    const post = (_: PeerId, message: AgreementMessage): number => sent.push(message);
-    const effects = { post, notify() {}, expect() {}, signal() {} } as unknown as Handle[3];
-    this.protocol.handle(input as Handle[0], this.now, this.#rng, effects);
-    return sent;
-  }
-
-  receive(message: object): AgreementMessage[] {
-    return this.handle({ type: "message", peer: B, message, isPosted: true });
-  }
-
-  /** Returns the messages of the timeouts within the next `ms`. */
-  wait(ms: number): AgreementMessage[] {
-    const [sent, until] = [[] as AgreementMessage[], (this.now + ms) as Instant];
-    while (this.protocol.deadline <= until) {
-      this.now = Math.max(this.now, this.protocol.deadline) as Instant;
-      sent.push(...this.handle({ type: "timeout" }));
-    }
-    this.now = until;
-    return sent;
+  /** Returns the messages that the node sends in response. */
+  hear(message: object): AgreementMessage[] {
+    return this.receive(B, message as AgreementMessage).messages;
   }
 }
 
 /** Node a leads the rings, and b follows them without a vote. */
 function leading(readsBundles: boolean | undefined): Harness {
   const node = new Harness(true);
-  node.wait(5000);
+  node.run(5000);
   for (const ring of RINGS) {
-    const { term } = node.protocol.ring(ring)!;
+    const { term } = node.machine.ring(ring)!;
     const settings = { isEligible: false, weight: 1, isClosing: false };
     const state = { id: 0, floor: 0, strangersFloor: 0, stamp: 0, claims: [], ticks: [] };
     const ids = { voterId: 2, run: 12 };
-    node.receive({ type: "enrol", ring, term, ...ids, settings, ...state, readsBundles });
+    node.hear({ type: "enrol", ring, term, ...ids, settings, ...state, readsBundles });
   }
   return node;
 }
@@ -76,9 +53,9 @@ function following(): Harness {
   const node = new Harness(false);
   const led = new LedRing();
   for (const ring of RINGS) {
-    const sent = node.receive(led.announcement({ ring, term: 1, historyId: 5 }));
+    const sent = node.hear(led.announcement({ ring, term: 1, historyId: 5 }));
     expect(sent).toMatchObject([{ type: "enrol", readsBundles: true }]);
-    node.receive({ type: "publish", ring, term: 1, change: snapshotOf(led.replicated) });
+    node.hear({ type: "publish", ring, term: 1, change: snapshotOf(led.replicated) });
   }
   return node;
 }
@@ -90,33 +67,33 @@ const heartbeats = (...parts: object[]): object => ({
 
 test("a leader sends the heartbeats of all its rings in one message", () => {
   const parts = RINGS.map((ring) => ({ ring }));
-  expect(leading(true).wait(500)).toMatchObject([{ type: "heartbeats", parts }]);
+  expect(leading(true).run(500).messages).toMatchObject([{ type: "heartbeats", parts }]);
 });
 
 test("a follower that has not offered to read bundles gets a heartbeat for each ring", () => {
-  expect(leading(undefined).wait(500)).toMatchObject(
+  expect(leading(undefined).run(500).messages).toMatchObject(
     RINGS.map((ring) => ({ type: "heartbeat", ring })),
   );
 });
 
 test("an answer in a bundle counts only for its own ring", () => {
   const node = leading(true);
-  const [{ parts }] = node.wait(500) as [Bundle];
+  const [{ parts }] = node.run(500).messages as [Bundle];
   const answers = parts.map(({ ring, term }) => ({ ring, term, version: 1, round: 1, stamp: 7 }));
-  node.receive({ type: "answers", parts: answers.slice(1) });
+  node.hear({ type: "answers", parts: answers.slice(1) });
   const stampIn = (ring: string) =>
-    node.protocol.ring(ring)!.role.lead!.followers.get("b")!.latest.stamp;
+    node.machine.ring(ring)!.role.lead!.followers.get("b")!.latest.stamp;
   expect(RINGS.map(stampIn)).toEqual([0, 7, 7]);
 });
 
 test("a follower answers a bundle with a bundle, and takes each ring's lease from its part", () => {
   const node = following();
-  const sent = node.receive(
+  const sent = node.hear(
     heartbeats({ ring: "x", stamp: 19_000 }, { ring: "y" }, { ring: "z", stamp: 18_000, round: 4 }),
   );
   const parts = [{ ring: "x", round: 1 }, { ring: "y" }, { ring: "z", round: 4 }];
   expect(sent).toMatchObject([{ type: "answers", parts }]);
-  const leases = RINGS.map((ring) => node.protocol.ring(ring)!.leaseUntil);
+  const leases = RINGS.map((ring) => node.machine.ring(ring)!.leaseUntil);
   expect(leases).toEqual([24_000, undefined, 23_000]);
 });
 
@@ -124,7 +101,7 @@ test.for([
   ["is of another term", { ring: "y", term: 0 }],
   ["is for a ring that is not open", { ring: "closed" }],
 ] as const)("a part that %s gets a status, and the answers keep their order", ([, part]) => {
-  expect(following().receive(heartbeats({ ring: "x" }, part, { ring: "z" }))).toMatchObject([
+  expect(following().hear(heartbeats({ ring: "x" }, part, { ring: "z" }))).toMatchObject([
     { type: "accepted", ring: "x" },
     { type: "status", ring: part.ring },
     { type: "accepted", ring: "z" },

@@ -18,7 +18,7 @@ function openBeside(node: ScriptedNode, ...replicas: (typeof PEER_A)[]): void {
   node.command({ type: "open", map: "n" });
   node.next("load").answer([]);
   node.command({ type: "joined", map: "n" });
-  node.advance(0);
+  node.run(0);
 }
 
 const PAIRS = [
@@ -36,9 +36,9 @@ test.for(PAIRS)("the cluster %j exchanges no rows with the cluster %j", ([ours, 
   node.commit(2);
   node.command({ type: "confirm", id: 9, map: "m" });
   node.flushed(PEER_C, 9);
-  expect(node.routes.map(([peer]) => peer)).toEqual([PEER_C]);
+  expect(node.history.peersOf("post")).toEqual([PEER_C]);
   expect(node.outcome(9)).toEqual({ copies: 1, unconfirmed: ["a"] });
-  node.advance(1000);
+  node.run(1000);
   expect(node.isCalling("changes")).toBe(true);
   expect(node.machine.foreignReplicas("m")).toEqual(["a"]);
 });
@@ -48,20 +48,19 @@ test.for(PAIRS)(
   ([expected, received]) => {
     const node = beside(expected, received);
     const report = { type: "clusterDiffers", member: "a", expected, received };
-    for (const peer of [PEER_A, PEER_C])
-      node.handle({ type: "signal", signal: { type: "peerUp", peer } });
-    expect(node.eventsOf("clusterDiffers")).toEqual([report]);
-    node.advance(10_000);
+    for (const peer of [PEER_A, PEER_C]) node.up(peer);
+    expect(node.history.eventsOf("clusterDiffers")).toEqual([report]);
+    node.run(10_000);
     node.clusters["a"] = expected;
-    node.advance(10_000);
-    expect(node.eventsOf("clusterDiffers")).toEqual([report, report]);
+    node.run(10_000);
+    expect(node.history.eventsOf("clusterDiffers")).toEqual([report, report]);
   },
 );
 
 test("a node does not leave its clean-up to a member with another cluster name", () => {
   const node = beside("", "shop");
   for (const name of ["~database", "~ticks"]) node.declare(PEER_A, "durable", name);
-  node.advance(10_000);
+  node.run(10_000);
   expect(node.isCalling("cleanUp")).toBe(true);
 });
 
@@ -72,7 +71,7 @@ test("an unnamed node refuses a map that only named members have, and sends no w
   const id = node.operate(put(1), 10_000, "k", "n");
   node.isDirectorySettled = true;
   node.next("read").answer([storedRow("n", 1, "1", { map: "~migrated" })]);
-  expect(node.eventsOf("durableRefused")).toMatchObject([
+  expect(node.history.eventsOf("durableRefused")).toMatchObject([
     { map: "n", member: "a", received: "shop", unsent: [id] },
   ]);
   expect([node.machine.isReady("n"), node.isCalling("write")]).toEqual([false, false]);
@@ -86,7 +85,7 @@ test.for([true, false])(
     expect(node.machine.isReady("n")).toBe(false);
     node.next("read").answer(hasMark ? [storedRow("n", 1, "1", { map: "~migrated" })] : []);
     expect(node.machine.isReady("n")).toBe(hasMark);
-    expect(node.eventsOf("durableRefused")).toHaveLength(hasMark ? 0 : 1);
+    expect(node.history.eventsOf("durableRefused")).toHaveLength(hasMark ? 0 : 1);
   },
 );
 
@@ -94,7 +93,7 @@ test("a map whose plain store is open is not refused", () => {
   const node = new ScriptedNode([], { plain: { store: () => ({}) } as never });
   node.clusters["a"] = "shop";
   openBeside(node, PEER_A);
-  expect([node.machine.isReady("n"), node.eventsOf("durableRefused")]).toEqual([true, []]);
+  expect([node.machine.isReady("n"), node.history.eventsOf("durableRefused")]).toEqual([true, []]);
 });
 
 test("a named node opens a map that only unnamed members have", () => {
@@ -116,5 +115,5 @@ test("writes that have waited for the decision keep their order", () => {
   const written = [node.commit(1)];
   if (node.isCalling("write")) written.push(node.commit(2));
   expect(written.at(-1)?.value).toEqual(Uint8Array.of(2));
-  expect(node.eventsOf("durableSettled")).toHaveLength(2);
+  expect(node.history.eventsOf("durableSettled")).toHaveLength(2);
 });

@@ -25,31 +25,31 @@ const many = <T>(length: number, make: (key: string) => T): T[] =>
   Array.from({ length }, (_, i) => make(`k${i}`));
 
 function poll(node: ScriptedNode, items: object[] = [], more = {}): void {
-  node.advance(1000);
+  node.run(1000);
   node.next("changes").answer(items, more);
 }
 
 describe("rows", () => {
   test("an older row never replaces a newer row or a deletion", () => {
     const node = new ScriptedNode([row("k", 5, "new"), row("gone", 5)]);
-    const events = node.events.length;
+    const events = node.history.events.length;
     const older = [row("k", 4, "old"), row("k", 5, "new"), row("gone", 4, "old")];
     for (const one of older) node.gossip(one);
     poll(node, older);
-    expect([node.value("k"), node.value("gone"), node.events.length]).toEqual([
+    expect([node.value("k"), node.value("gone"), node.history.events.length]).toEqual([
       "new",
       undefined,
       events,
     ]);
     node.gossip(row("k", 6, "newest"));
     expect(node.value("k")).toBe("newest");
-    expect(node.events.at(-1)).toMatchObject({ type: "durableChanged", isLocal: false });
+    expect(node.history.events.at(-1)).toMatchObject({ type: "durableChanged", isLocal: false });
   });
 
   test("gossip and answers from before a long pause are dropped", () => {
     const node = new ScriptedNode();
     node.gossip(row("k", 1, "stale"), 15_001);
-    node.advance(1000);
+    node.run(1000);
     node.now += 5000;
     node.next("changes").answer([row("k", 1, "stale")]);
     expect(node.value("k")).toBeUndefined();
@@ -59,13 +59,13 @@ describe("rows", () => {
     const node = new ScriptedNode();
     node.gossip(row("past", 1, "v", { expiresAt: node.databaseMs }));
     node.gossip(row("k", 1, "v", { expiresAt: node.databaseMs + 100 }));
-    node.advance(99);
+    node.run(99);
     expect([node.value("past"), node.value("k")]).toEqual([undefined, "v"]);
-    node.advance(1);
-    expect(node.events.at(-1)).toMatchObject({ changes: [{ key: "k", values: [] }] });
-    node.advance(SCRIPT_KEEP_MS - 1000);
+    node.run(1);
+    expect(node.history.events.at(-1)).toMatchObject({ changes: [{ key: "k", values: [] }] });
+    node.run(SCRIPT_KEEP_MS - 1000);
     expect(node.machine.table("m")).toMatchObject({ size: 0, deleted: 2 });
-    node.advance(2000);
+    node.run(2000);
     expect(node.machine.table("m")).toMatchObject({ deleted: 0, bytes: 0 });
   });
 
@@ -74,7 +74,7 @@ describe("rows", () => {
     node.open("n");
     node.next("load").answer(many(40, (key) => row(key, 1, "v", { map: "n" })));
     node.next("load").fail();
-    node.advance(25);
+    node.run(25);
     const last = node.next("load");
     expect([last.after, last.limit, node.machine.isReady("n")]).toEqual(["k39", 6, false]);
     last.answer();
@@ -98,7 +98,7 @@ describe("rows", () => {
       undefined,
       "v",
     ]);
-    expect(node.events).toContainEqual({ type: "databaseRestored" });
+    expect(node.history.events).toContainEqual({ type: "databaseRestored" });
   });
 
   test.each([
@@ -110,7 +110,7 @@ describe("rows", () => {
     node.gossip(row("k", 5, "v"));
     for (let i = 0; i < 3; i++) poll(node);
     node.next("read").answer(found);
-    expect(node.events.some(({ type }) => type === "databaseRestored")).toBe(isLost);
+    expect(node.history.events.some(({ type }) => type === "databaseRestored")).toBe(isLost);
   });
 
   test("a node reloads if its cursor may have missed a deletion", () => {
@@ -130,7 +130,7 @@ describe("polls", () => {
     poll(node, [head("known", 5), head("k", 6), head("k", 7, "other"), head("cleaned", 8)]);
     expect(node.posted).toMatchObject([{ type: "polled", heads: { length: 4 } }]);
     node.next("read").fail();
-    node.advance(25);
+    node.run(25);
     const read = node.next("read");
     expect(read.keys).toEqual([
       { map: "m", key: "k" },
@@ -167,7 +167,7 @@ describe("polls", () => {
 
   test("pages shrink after a timeout and for large rows, and grow again", () => {
     const node = new ScriptedNode();
-    node.advance(6000);
+    node.run(6000);
     const pages = [1 << 20, 1, 1].map((bytes) => {
       const { cursor, limit, answer } = node.next("changes");
       answer(
@@ -201,12 +201,12 @@ describe("polls", () => {
       isRestored: false,
       ...times,
     };
-    node.receive(polled);
+    node.receive(PEER_A, polled);
     node.next("changes").answer([], { cursor: "own" });
-    node.receive({ ...polled, number: 2, ...change });
-    node.advance(1999);
+    node.receive(PEER_A, { ...polled, number: 2, ...change });
+    node.run(1999);
     expect(node.isCalling("changes")).toBe(cursor === "own");
-    node.advance(1);
+    node.run(1);
     expect(node.next("changes").cursor).toBe(cursor);
   });
 });
@@ -233,7 +233,7 @@ describe("writes", () => {
         fail,
       } = node.next("write");
       fail(true);
-      node.advance(25);
+      node.run(25);
       expect(
         node.refuse(row("k", 1, "1", isCurrent ? { writer: write?.writer ?? "" } : {})),
       ).toEqual(write);
@@ -249,14 +249,14 @@ describe("writes", () => {
     const { writes, fail } = node.next("write");
     expect(writes[0]?.ifStamp).toBeUndefined();
     fail(true);
-    node.advance(25);
+    node.run(25);
     expect([node.isCalling("write"), node.isCalling("read")]).toEqual([false, true]);
   });
 
   test("a timeout says whether the write may have run, and an unsent write is dropped", () => {
     const node = new ScriptedNode();
     const ids = [node.operate(put("sent"), 10), node.operate(put("queued"), 10)];
-    node.advance(10);
+    node.run(10);
     expect(ids.map((id) => node.outcome(id))).toMatchObject([
       { mayHaveRun: true },
       { mayHaveRun: false },
@@ -278,10 +278,10 @@ describe("writes", () => {
     const node = new ScriptedNode();
     node.operate(put("v"));
     for (const ms of [10, 500]) node.command({ type: "drain", id: ms, map: "m", timeoutMs: ms });
-    node.advance(10);
+    node.run(10);
     expect([node.outcome(10), node.outcome(500)]).toEqual([{ isDrained: false }, undefined]);
     node.commit(1);
-    node.advance(0);
+    node.run(0);
     expect(node.outcome(500)).toEqual({ isDrained: true });
   });
 
@@ -290,7 +290,7 @@ describe("writes", () => {
     node.declared["durable m"] = [PEER_A, PEER_C];
     node.command({ type: "confirm", id: 1, map: "m" });
     for (const peer of [PEER_A, PEER_A]) node.flushed(peer, 1);
-    node.advance(750);
+    node.run(750);
     expect(node.outcome(1)).toEqual({ copies: 1, unconfirmed: ["c"] });
   });
 
@@ -302,7 +302,7 @@ describe("writes", () => {
     node.commit(1);
     expect([node.value("k"), node.isCalling("write")]).toEqual(["5", false]);
     node.declared["store m"] = [];
-    node.advance(1000);
+    node.run(1000);
     node.commit(2);
     expect(node.outcome(id)).toEqual({ sum: 6 });
   });
@@ -333,23 +333,23 @@ describe("contention", () => {
   test("further conflicts send a claim that covers the function, and do not extend the reservation", () => {
     const node = afterConflict();
     node.declared["durable m"] = [PEER_A];
-    node.advance(300);
+    node.run(300);
     node.operate(swap(2, 1, 300));
     node.refuse(row("k", 3, "8"));
     expect(node.posted).toMatchObject([{ type: "claim", losses: 2, holdMs: 608 }]);
-    node.advance(700);
+    node.run(700);
     node.commit(4);
     expect(node.outcome(2)).toEqual({ sum: 9 });
   });
 
   test.each(["row", "timeout"])("a node yields a claimed key until the claim's %s", (end) => {
     const node = new ScriptedNode();
-    node.receive({ type: "claim", map: "m", key: "k", losses: 2, holdMs: 50 });
+    node.receive(PEER_A, { type: "claim", map: "m", key: "k", losses: 2, holdMs: 50 });
     node.operate(ADD);
-    node.advance(49);
+    node.run(49);
     expect(node.isCalling("write")).toBe(false);
     if (end === "row") node.gossip(row("k", 1, "1"));
-    else node.advance(1);
+    else node.run(1);
     expect(node.isCalling("write")).toBe(true);
   });
 });

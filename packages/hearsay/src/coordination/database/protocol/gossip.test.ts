@@ -10,10 +10,8 @@ function write(node: ScriptedNode, stamp: number, bytes = 1): string {
 
 /** The stamps of each message to a peer. */
 function sentTo(node: ScriptedNode, peer = PEER_A): number[][] {
-  return node.posted.flatMap((message, i) =>
-    message.type === "rows" && node.routes[i]![0] === peer
-      ? [message.rows.map(({ stamp }) => stamp)]
-      : [],
+  return node.posted.flatMap((message) =>
+    message.type === "rows" && message.to === peer ? [message.rows.map(({ stamp }) => stamp)] : [],
   );
 }
 
@@ -22,7 +20,7 @@ function inBurst(peers = [PEER_A, PEER_C]): ScriptedNode {
   const node = new ScriptedNode();
   node.declared["durable m"] = peers;
   write(node, 1);
-  node.advance(1);
+  node.run(1);
   write(node, 2);
   return node;
 }
@@ -31,10 +29,10 @@ describe("batches", () => {
   test("back-to-back rows share a message that has the time of the oldest row", () => {
     const node = inBurst();
     const nowMs = node.databaseMs;
-    node.advance(4);
+    node.run(4);
     write(node, 3);
     expect([sentTo(node), node.machine.holdsMessages]).toEqual([[[1]], true]);
-    node.advance(1);
+    node.run(1);
     expect([sentTo(node), node.machine.holdsMessages]).toEqual([[[1], [2, 3]], false]);
     expect(node.posted.at(-1)).toMatchObject({ nowMs });
   });
@@ -42,7 +40,7 @@ describe("batches", () => {
   test("a long burst delays no row by more than 20 ms", () => {
     const node = inBurst();
     for (let stamp = 3; stamp < 100; stamp++) {
-      node.advance(1);
+      node.run(1);
       write(node, stamp);
     }
     expect(Math.max(...sentTo(node).map(({ length }) => length))).toBe(20);
@@ -62,7 +60,7 @@ describe("batches", () => {
   ])("%s sends the waiting rows", ([, act]) => {
     const node = inBurst();
     act(node);
-    node.advance(0);
+    node.run(0);
     expect(sentTo(node).flat()).toContain(2);
   });
 
@@ -73,13 +71,16 @@ describe("batches", () => {
       node.release(PEER_A);
       write(node, stamp);
     }
-    expect(node.routes.at(-1)).toEqual([PEER_A, CONTROL_FLOW]);
-    node.advance(5);
+    expect(node.history.effectsOf("post").at(-1)).toMatchObject({
+      peer: PEER_A,
+      flow: CONTROL_FLOW,
+    });
+    node.run(5);
     expect([sentTo(node), sentTo(node, PEER_C)]).toEqual([
       [[1], [2], [3], [4]],
       [[1], [2, 3, 4]],
     ]);
-    expect(node.routes.at(-1)).toEqual([PEER_C, MAIN_FLOW]);
+    expect(node.history.effectsOf("post").at(-1)).toMatchObject({ peer: PEER_C, flow: MAIN_FLOW });
   });
 
   test("a member without the map gets no rows", () => {
@@ -90,11 +91,11 @@ describe("batches", () => {
 
   test("a peer gets no rows and confirms nothing while its session is full", () => {
     const node = inBurst([PEER_A]);
-    node.session({ type: "sessionFull", peer: PEER_A });
+    node.session("sessionFull", PEER_A);
     node.command({ type: "confirm", id: 9, map: "m" });
     expect(node.outcome(9)).toEqual({ copies: 0, unconfirmed: ["a"] });
-    node.session({ type: "sessionDown", peer: PEER_A });
-    node.advance(5);
+    node.sessionDown(PEER_A);
+    node.run(5);
     write(node, 3);
     expect(sentTo(node)).toEqual([[1], [3]]);
   });
@@ -102,7 +103,7 @@ describe("batches", () => {
   test("a confirmation ends with the answer of the last replica", () => {
     const node = inBurst();
     node.command({ type: "confirm", id: 9, map: "m" });
-    for (const peer of node.flushes) node.flushed(peer, 9);
+    for (const peer of node.history.peersOf("flush")) node.flushed(peer, 9);
     expect(node.outcome(9)).toEqual({ copies: 2, unconfirmed: [] });
   });
 });
@@ -111,7 +112,7 @@ test("watchers get each change with its own map and origin", () => {
   const node = new ScriptedNode();
   node.open("n");
   const writer = write(node, 1);
-  node.advance(1000);
+  node.run(1000);
   node
     .next("changes")
     .answer([
@@ -121,7 +122,7 @@ test("watchers get each change with its own map and origin", () => {
       row("k", 2, "v", { expiresAt: node.databaseMs }),
       row("c", 2, "v", { map: "n" }),
     ]);
-  expect(node.eventsOf("durableChanged").slice(1)).toMatchObject([
+  expect(node.history.eventsOf("durableChanged").slice(1)).toMatchObject([
     { map: "m", isLocal: true, changes: [{ key: "a" }] },
     { map: "m", isLocal: false, changes: [{ key: "b" }, { key: "k", values: [] }] },
     { map: "n", isLocal: false, changes: [{ key: "c" }] },
@@ -130,8 +131,13 @@ test("watchers get each change with its own map and origin", () => {
 
 test("rows outside a session are ignored", () => {
   const node = new ScriptedNode();
-  const message = { type: "rows", map: "m", nowMs: node.databaseMs, rows: [row("k", 1, "v")] };
-  node.handle({ type: "message", peer: PEER_A, message });
+  const message = {
+    type: "rows",
+    map: "m",
+    nowMs: node.databaseMs,
+    rows: [row("k", 1, "v")],
+  } as const;
+  node.receive(PEER_A, message, "link");
   expect(node.value("k")).toBeUndefined();
 });
 
@@ -139,7 +145,7 @@ test("each value expires on time", () => {
   const node = new ScriptedNode();
   for (const ms of [10, 20])
     node.gossip(row(`k${ms}`, 1, "v", { expiresAt: node.databaseMs + ms }));
-  node.advance(20);
+  node.run(20);
   expect([node.value("k20"), node.machine.bytes]).toEqual([undefined, 0]);
 });
 
@@ -150,9 +156,9 @@ test.for([
   [{ keepMs: 90_000, limits: { maxMapBytes: 200 } }, 60_000],
 ] as const)("with %j, a deletion is kept for %i ms", ([parts, ms]) => {
   const node = new ScriptedNode([row("k", 1)], parts);
-  node.advance(ms);
+  node.run(ms);
   expect(node.machine.table("m")?.deleted).toBe(1);
-  node.advance(1000);
+  node.run(1000);
   expect(node.machine.table("m")?.deleted).toBe(0);
 });
 
@@ -161,7 +167,7 @@ test("the host learns only of durable maps that another node opens first", () =>
   for (const name of ["m", "new", "~maps"]) node.declare(PEER_A, "durable", name);
   node.declare(PEER_A, "durable", "closed", false);
   node.declare(PEER_A, "store", "plain");
-  expect(node.eventsOf("durableUnknown")).toMatchObject([{ map: "new" }]);
+  expect(node.history.eventsOf("durableUnknown")).toMatchObject([{ map: "new" }]);
 });
 
 test.for(["ours", "theirs", undefined])(
@@ -174,9 +180,14 @@ test.for(["ours", "theirs", undefined])(
       node.declare(PEER_C, "durable", name);
     node.gossip(row("k", 1, "v"));
     node.command({ type: "confirm", id: 9, map: "m" });
-    node.advance(1000);
-    const reports = node.eventsOf("databaseDiffers").filter(({ member }) => member === "a");
-    expect([reports, node.value("k"), node.flushes, node.isCalling("changes")]).toMatchObject(
+    node.run(1000);
+    const reports = node.history.eventsOf("databaseDiffers").filter(({ member }) => member === "a");
+    expect([
+      reports,
+      node.value("k"),
+      node.history.peersOf("flush"),
+      node.isCalling("changes"),
+    ]).toMatchObject(
       schema === "theirs"
         ? [[{ expected: "ours", received: "theirs" }], undefined, [], true]
         : [[], "v", [PEER_A], false],
@@ -187,21 +198,23 @@ test.for(["ours", "theirs", undefined])(
 test("watchers see a deletion as no values", () => {
   const node = new ScriptedNode([row("k", 1, "v")]);
   node.gossip(row("k", 2));
-  expect(node.eventsOf("durableChanged").at(-1)?.changes).toEqual([{ key: "k", values: [] }]);
+  expect(node.history.eventsOf("durableChanged").at(-1)?.changes).toEqual([
+    { key: "k", values: [] },
+  ]);
 });
 
 test("rows and commands for a map that is not open are ignored", () => {
   const node = new ScriptedNode();
-  const count = node.events.length;
+  const count = node.history.events.length;
   node.gossip(row("k", 1, "v", { map: "closed" }));
   node.command({ type: "abandonUpdate", map: "closed", key: "k" });
-  expect(node.events).toHaveLength(count);
+  expect(node.history.events).toHaveLength(count);
 });
 
 test("an answer after the timeout does not change a confirmation", () => {
   const node = inBurst([PEER_A]);
   node.command({ type: "confirm", id: 9, map: "m" });
-  node.advance(750);
+  node.run(750);
   node.flushed(PEER_A, 9);
   expect(node.outcome(9)).toEqual({ copies: 0, unconfirmed: ["a"] });
 });
@@ -214,6 +227,6 @@ test("a message has at most the 1000 rows that the wire format allows", () => {
   node.command({ type: "flush" });
   const { writes, answer } = node.next("write");
   answer(writes.map(({ key, writer }) => ({ isWritten: true, row: row(key, 3, "1", { writer }) })));
-  node.advance(5);
+  node.run(5);
   expect(sentTo(node).map(({ length }) => length)).toEqual([1, 1000, 1]);
 });

@@ -1,5 +1,6 @@
 /** The rules by which a plain map becomes durable. */
 import { describe, expect, test } from "vitest";
+import type { SessionEnd } from "../../../core/kernel/index.ts";
 import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import { stampOf } from "../../../gossip/crdt/index.ts";
 import { MigratingNode } from "./test/migrating-node.ts";
@@ -13,7 +14,10 @@ const row = (ms: number, value?: string, expiresAt?: number) =>
 const mark = (map: string, ms = NOW - 1) => storedRow("n", ms * 1000, "1", { map });
 const values = (node: MigratingNode) => [node.value("k", "n"), node.plainValue("k")];
 const signal = (node: MigratingNode, type: string, reason?: string) =>
-  node.handle({ type: "signal", signal: { type, peer: PEER_A, reason } });
+  node.signal(type as never, PEER_A, { reason });
+
+const expectsA = ({ history }: MigratingNode) =>
+  history.effectsOf("expect").findLast(({ peer }) => peer === PEER_A)?.isExpected;
 
 /** "a" is a plain replica, and the plain store still searches. */
 function withPlain(rows: DatabaseRow[] = [], stored = {}): MigratingNode {
@@ -99,7 +103,7 @@ describe("rows", () => {
     (mayHaveRun) => {
       const node = withPlain().tell("plainReady");
       node.writePlain("k", NOW, "pl");
-      node.advance(0);
+      node.run(0);
       node.next("write").fail(mayHaveRun);
       stopPlain(node);
       expect(node.isPlainOpen).toBe(true);
@@ -113,7 +117,9 @@ describe("rows", () => {
     node.writePlain("k", NOW, "pl");
     expect([node.machine.isReady("n"), node.hasMark("~imported")]).toEqual([false, false]);
     node.tell("plainReady").serve(1000);
-    const types = node.events.map(({ type }) => type).filter((type) => type.startsWith("durable"));
+    const types = node.history.events
+      .map(({ type }) => type)
+      .filter((type) => type.startsWith("durable"));
     expect([types.slice(-2), node.hasMark("~imported")]).toEqual([
       ["durableChanged", "durableReady"],
       true,
@@ -122,10 +128,10 @@ describe("rows", () => {
 
   test("nothing is compared while the table reloads", () => {
     const node = withPlain([mark("~imported"), row(LONG_AGO, "db")]).tell("plainReady");
-    node.advance(1000);
+    node.run(1000);
     node.next("changes").answer([], { isRestored: true });
     node.writePlain("k", NOW, "pl");
-    node.advance(0);
+    node.run(0);
     expect(node.isCalling("write")).toBe(false);
     node.serve();
     expect(values(node)).toEqual(["pl", "pl"]);
@@ -134,7 +140,7 @@ describe("rows", () => {
   test("if an import loses to a newer row, that row is exported at once", () => {
     const node = withPlain().tell("plainReady");
     node.writePlain("k", NOW - 1, "pl");
-    node.advance(0);
+    node.run(0);
     node.refuse(row(NOW, "db"));
     node.serve();
     expect(values(node)).toEqual(["db", "db"]);
@@ -156,8 +162,11 @@ describe("rows", () => {
     for (let i = 0; i < 1001; i++) node.gossip({ ...row(NOW, "db"), key: `k${i}` });
     node.declare(PEER_A, "store", "n");
     expect([node.isPlainOpen, node.machine.isSeeding("n")]).toEqual([true, true]);
-    node.advance(1);
-    expect([node.eventsOf("plainSeeded").length, node.machine.isSeeding("n")]).toEqual([1, false]);
+    node.run(1);
+    expect([node.history.eventsOf("plainSeeded").length, node.machine.isSeeding("n")]).toEqual([
+      1,
+      false,
+    ]);
     node.serve();
     expect([node.store.size, node.hasMark("~migrated")]).toEqual([1001, false]);
   });
@@ -174,19 +183,19 @@ describe("plain replicas", () => {
       message: expect.stringContaining("(a)"),
       mayHaveRun: false,
     });
-    expect([node.outcome(9), node.expected.get(PEER_A), node.hasMark("~migrated")]).toEqual([
+    expect([node.outcome(9), expectsA(node), node.hasMark("~migrated")]).toEqual([
       { isDrained: false },
       true,
       false,
     ]);
     stopPlain(node);
-    expect([node.outcome(patient), node.expected.get(PEER_A), node.hasMark("~migrated")]).toEqual([
+    expect([node.outcome(patient), expectsA(node), node.hasMark("~migrated")]).toEqual([
       { sum: 6 },
       false,
       true,
     ]);
     expect(node.tell("drain", { id: 10, timeoutMs: 10 }).outcome(10)).toEqual({ isDrained: true });
-    expect(node.eventsOf("plainLost")).toEqual([]);
+    expect(node.history.eventsOf("plainLost")).toEqual([]);
   });
 
   test("a new update does not overtake an update that has waited", () => {
@@ -230,7 +239,7 @@ describe("plain replicas", () => {
       for (const step of steps.split(" ")) {
         if (step === "fail") stopPlain(node, "failed");
         else if (step === "exit") signal(node, "processExited");
-        else node.session({ type: "sessionDown", peer: PEER_A, reason: step });
+        else node.sessionDown(PEER_A, step as SessionEnd);
       }
       node.serve(1000);
       expect(node.machine.isMigrating("n")).toBe(steps === "fail timeout");
@@ -247,7 +256,7 @@ describe("plain replicas", () => {
     node.declare(PEER_C, "store", "n");
     if (left === "a voter") node.tell("ringFound");
     stopPlain(node, "failed");
-    expect(node.eventsOf("plainLost")).toHaveLength(count);
+    expect(node.history.eventsOf("plainLost")).toHaveLength(count);
   });
 });
 
@@ -264,10 +273,10 @@ describe("the start", () => {
   test.for(["read", "write"] as const)("a mark has one %s in flight at a time", (method) => {
     const node = new MigratingNode();
     node.command({ type: "joined", map: "n" });
-    node.advance(0);
+    node.run(0);
     if (method === "write") node.next("read").answer();
     node.next(method);
-    node.advance(1000);
+    node.run(1000);
     expect(node.isCalling(method)).toBe(false);
   });
 
@@ -296,7 +305,7 @@ describe("the start", () => {
     const node = new MigratingNode([mark("~migrated")]);
     const id = node.operate(ADD, 10, "k", "n");
     node.command({ type: "contacted", map: "n" });
-    node.advance(0);
+    node.run(0);
     node.next("read").fail();
     node.serve(25);
     expect([node.outcome(id), node.machine.isReady("n")]).toMatchObject([
@@ -388,13 +397,19 @@ const voter = (rows: DatabaseRow[] = []) =>
 describe("the old ring", () => {
   test.for([0, 1])("only a mark that is newer than the ring ends its votes: by %i ms", (ms) => {
     const node = voter([mark("~votes", LONG_AGO + ms)]);
-    expect([node.eventsOf("votesImported").length, node.isPlainOpen]).toEqual([ms, ms === 0]);
+    expect([node.history.eventsOf("votesImported").length, node.isPlainOpen]).toEqual([
+      ms,
+      ms === 0,
+    ]);
   });
 
   test("without a quorum, the node asks once a second and is ready after 10 s, but updates wait", () => {
     const node = voter();
     node.serve(9999);
-    expect([node.machine.isReady("n"), node.eventsOf("votesWanted").length]).toEqual([false, 10]);
+    expect([node.machine.isReady("n"), node.history.eventsOf("votesWanted").length]).toEqual([
+      false,
+      10,
+    ]);
     node.serve(1);
     expect([node.machine.isReady("n"), node.machine.isMigrating("n")]).toEqual([true, true]);
   });
@@ -415,14 +430,16 @@ describe("the old ring", () => {
   test("a ring that is reported twice counts from its first report", () => {
     const node = withPlain([mark("~votes", NOW + 1)]).tell("ringFound");
     node.serve(10);
-    expect(node.tell("ringFound").tell("plainReady").eventsOf("votesImported")).toHaveLength(1);
+    expect(
+      node.tell("ringFound").tell("plainReady").history.eventsOf("votesImported"),
+    ).toHaveLength(1);
   });
 
   test("the leader sets the mark after it has imported the confirmed updates", () => {
     const node = voter();
     node.writePlain("k", NOW, "5");
     node.command({ type: "votesConfirmed", map: "n" });
-    node.advance(0);
+    node.run(0);
     expect([node.commit(NOW * 1000).key, node.isCalling("write")]).toEqual(["k", false]);
     node.serve();
     expect([node.hasMark("~votes"), node.isPlainOpen]).toEqual([true, false]);
@@ -430,10 +447,10 @@ describe("the old ring", () => {
 
   test("a confirmation does not count while a plain replica can add updates", () => {
     const node = withPlain([mark("~votes")]).tell("plainReady");
-    expect(node.eventsOf("ringSought")).not.toEqual([]);
+    expect(node.history.eventsOf("ringSought")).not.toEqual([]);
     node.tell("ringFound").tell("votesConfirmed").serve(1);
     stopPlain(node);
-    expect(node.eventsOf("votesWanted")).toMatchObject([
+    expect(node.history.eventsOf("votesWanted")).toMatchObject([
       { mayConfirm: false },
       { mayConfirm: true },
     ]);

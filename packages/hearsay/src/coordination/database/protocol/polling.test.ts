@@ -7,7 +7,7 @@ import type { Polled } from "./wire.ts";
 const head = (key: string, stamp: number) => ({ map: "m", key, stamp, bytes: 1 });
 
 function poll(node: ScriptedNode, items: object[] = [], more = {}): void {
-  node.advance(1000);
+  node.run(1000);
   node.next("changes").answer(items, more);
 }
 
@@ -19,19 +19,8 @@ function restore(node: ScriptedNode): void {
 
 function hear(node: ScriptedNode, number: number, more: Partial<Polled> = {}, peer = PEER_A): void {
   const times = { nowMs: node.databaseMs, syncedMs: node.databaseMs };
-  node.receive(
-    {
-      type: "polled",
-      run: "a",
-      number,
-      cursor: "a's",
-      heads: [],
-      isRestored: false,
-      ...times,
-      ...more,
-    },
-    peer,
-  );
+  const usual = { run: "a", number, cursor: "a's", heads: [], isRestored: false };
+  node.receive(peer, { type: "polled", ...usual, ...times, ...more });
 }
 
 /** Has heard the message 1 of the poller "a". */
@@ -47,7 +36,7 @@ describe("a follower", () => {
   test("neither queries nor announces while it hears the poller, and later needs no reload", () => {
     const node = follower();
     for (let number = 2; number < 40; number++) {
-      node.advance(1000);
+      node.run(1000);
       node.gossip(row(`k${number}`, 1, "v"));
       hear(node, number, { heads: [head(`k${number}`, 1)] });
     }
@@ -56,7 +45,7 @@ describe("a follower", () => {
       false,
       [],
     ]);
-    node.advance(1000);
+    node.run(1000);
     poll(node);
     expect(node.isCalling("changes")).toBe(false);
   });
@@ -64,7 +53,7 @@ describe("a follower", () => {
   test("ignores a member that is not the poller", () => {
     const node = follower();
     hear(node, 2, {}, PEER_C);
-    node.advance(2000);
+    node.run(2000);
     expect(node.next("changes").cursor).toBe("own");
   });
 
@@ -75,7 +64,7 @@ describe("a follower", () => {
     node.next("changes").fail();
     hear(node, 5);
     node.next("changes").fail();
-    node.advance(1000);
+    node.run(1000);
     expect(node.next("changes").cursor).toBe("own");
   });
 
@@ -93,7 +82,7 @@ describe("a follower", () => {
     node.next("changes").answer();
     hear(node, 2, { isRestored: true });
     expect([
-      node.eventsOf("databaseRestored").length,
+      node.history.eventsOf("databaseRestored").length,
       node.isCalling("load"),
       node.next("changes").cursor,
     ]).toEqual([1, true, "next"]);
@@ -125,9 +114,9 @@ test.for([
   "an answer after 100 ms that is %i ms off moves the clock by %i ms",
   ([offMs, movedMs]) => {
     const node = new ScriptedNode();
-    node.advance(1100);
+    node.run(1100);
     node.next("changes").answer([], { nowMs: node.databaseMs + offMs });
-    expect(node.machine.databaseMs(node.now as Instant)).toBe(node.databaseMs + movedMs);
+    expect(node.machine.databaseMs(node.now)).toBe(node.databaseMs + movedMs);
   },
 );
 
@@ -147,16 +136,16 @@ test("the poller announces a restore, and skips a number when its cursor starts 
 test.for([false, true])("only complete polls keep a cursor valid (more pages: %s)", (hasMore) => {
   const node = new ScriptedNode();
   for (let i = 0; i < 31; i++) poll(node, [], { hasMore });
-  node.advance(1000);
+  node.run(1000);
   expect(node.next("changes").cursor).toBe(hasMore ? undefined : "next");
 });
 
 test("polling stops with the last map, and the next load waits for a new cursor", () => {
   const node = new ScriptedNode();
-  node.advance(1000);
+  node.run(1000);
   node.command({ type: "close", map: "m" });
   node.next("changes").answer();
-  node.advance(3000);
+  node.run(3000);
   expect([node.isCalling("changes"), node.names.has("~maps")]).toEqual([false, false]);
   node.open("m");
   node.gossip(row("k", 1, "early"));
@@ -173,7 +162,7 @@ test.for(["answer", "fail"] as const)("a page of an earlier opening does not cou
   node.command({ type: "close", map: "n" });
   node.open("n");
   node.next("load")[end]();
-  node.advance(25);
+  node.run(25);
   node.next("load");
   expect([node.machine.isReady("n"), node.isCalling("load")]).toEqual([false, false]);
 });
@@ -194,7 +183,7 @@ describe("a reload", () => {
     answer(Array.from({ length: limit }, (_, i) => row(`k${i}`, 1, "v")));
     expect(node.value("z")).toBe("v");
     node.next("load").answer();
-    expect(node.events.at(-1)).toMatchObject({ changes: [{ key: "z", values: [] }] });
+    expect(node.history.events.at(-1)).toMatchObject({ changes: [{ key: "z", values: [] }] });
   });
 
   test("is not ended by a page of an earlier reload", () => {
@@ -230,7 +219,10 @@ describe("a reload", () => {
     restore(node);
     node.next("read").answer();
     poll(node);
-    expect([node.eventsOf("databaseRestored").length, node.isCalling("read")]).toEqual([1, false]);
+    expect([node.history.eventsOf("databaseRestored").length, node.isCalling("read")]).toEqual([
+      1,
+      false,
+    ]);
   });
 });
 
@@ -254,7 +246,7 @@ test("a deletion that was cleaned up is verified once, and is not a restore", ()
   for (let i = 0; i < 3; i++) poll(node);
   node.next("read").answer();
   poll(node);
-  expect([node.eventsOf("databaseRestored"), node.isCalling("read")]).toEqual([[], false]);
+  expect([node.history.eventsOf("databaseRestored"), node.isCalling("read")]).toEqual([[], false]);
 });
 
 const withMaps = (hasMaps: boolean) =>
@@ -274,7 +266,7 @@ test.for([
   ([own, other, peer, cleans]) => {
     const node = withMaps(own);
     for (const name of withMaps(other).names) node.declare(peer, "durable", name);
-    node.advance(10_000);
+    node.run(10_000);
     expect(node.isCalling("cleanUp")).toBe(cleans);
   },
 );
@@ -282,19 +274,19 @@ test.for([
 test("a failed clean-up is reported and repeated, even without open maps", () => {
   const node = new ScriptedNode([], { keepMs: 90_000 });
   node.command({ type: "close", map: "m" });
-  node.advance(10_000);
+  node.run(10_000);
   node.next("cleanUp").fail();
-  node.advance(10_000);
-  expect([node.eventsOf("databaseFailing").length, node.next("cleanUp").keepMs]).toEqual([
+  node.run(10_000);
+  expect([node.history.eventsOf("databaseFailing").length, node.next("cleanUp").keepMs]).toEqual([
     1, 90_000,
   ]);
 });
 
 test("a successful clean-up does not disturb the database's clock", () => {
   const node = new ScriptedNode();
-  node.advance(10_000);
+  node.run(10_000);
   node.next("cleanUp").answer([], { nowMs: undefined });
-  expect(node.machine.databaseMs(node.now as Instant)).toBe(node.databaseMs);
+  expect(node.machine.databaseMs(node.now)).toBe(node.databaseMs);
 });
 
 test("closing a map ends its fetches", () => {

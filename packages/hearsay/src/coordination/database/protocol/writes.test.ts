@@ -17,7 +17,7 @@ test.for([
   const id = node.operate(ADD);
   for (const mayHaveRun of attempts) {
     node.next("write").fail(mayHaveRun);
-    node.advance(200);
+    node.run(200);
   }
   node.refuse(storedRow("k", 1, "5"));
   if (node.isCalling("write")) node.commit(2);
@@ -92,7 +92,7 @@ test("reads that share a statement get the rows of their own map and key", () =>
   const ids = [node.operate(READ)];
   node.next("read").fail();
   ids.push(node.operate(READ, 1000, "", "mk"), node.operate(READ, 1000, "none"));
-  node.advance(25);
+  node.run(25);
   node.next("read").answer([storedRow("", 2, "b", { map: "mk" }), storedRow("k", 1, "a")]);
   expect(ids.map((id) => node.outcome(id))).toMatchObject(
     [1, 2, 0].map((stamp) => ({ version: { stamp } })),
@@ -119,7 +119,7 @@ test("a failed addition does not block the key", () => {
 test("an uncertain write is repeated unchanged while its key has the expected stamp", () => {
   const node = new ScriptedNode();
   node.operate(ADD);
-  node.advance(5025);
+  node.run(5025);
   const write = node.refuse(undefined);
   node.next("read").answer();
   expect(node.commit(1)).toEqual(write);
@@ -128,12 +128,12 @@ test("an uncertain write is repeated unchanged while its key has the expected st
 test.for(["no answer", "a late answer"])("a write with %s may have run", (what) => {
   const node = new ScriptedNode();
   const id = node.operate(ADD);
-  if (what === "no answer") node.advance(5000);
+  if (what === "no answer") node.run(5000);
   else {
     node.now += 5000;
     node.commit(1);
   }
-  node.advance(25);
+  node.run(25);
   node.refuse(storedRow("k", 2, "5"));
   expect(node.outcome(id)).toMatchObject({ code: "ERR_DATABASE", mayHaveRun: true });
 });
@@ -143,7 +143,7 @@ test("a failed read does not make a refused write uncertain", () => {
   const id = node.operate(ADD, 10);
   node.refuse(undefined);
   node.next("read").fail(true);
-  node.advance(10);
+  node.run(10);
   expect(node.outcome(id)).toMatchObject({ mayHaveRun: false });
 });
 
@@ -153,7 +153,7 @@ test.for([true, false])(
     const node = new ScriptedNode();
     const id = node.operate(ADD, 10);
     node.next("write").fail(mayHaveRun);
-    node.advance(100);
+    node.run(100);
     const message = expect.stringContaining(
       mayHaveRun ? "down. The write may" : "down. Nothing was written",
     );
@@ -169,7 +169,7 @@ test("the retry of a rejected write omits the additions that have timed out", ()
   for (const ms of [1000, 10, 1000]) node.operate(ADD, ms);
   node.commit(1);
   node.next("write").fail();
-  node.advance(25);
+  node.run(25);
   node.commit(2);
   expect(node.value("k")).toBe("2");
 });
@@ -180,7 +180,7 @@ test("the pause after a failure doubles up to 500 ms, until a call succeeds", ()
     const start = node.now;
     node.next("write").fail();
     node.command({ type: "flush" });
-    while (!node.isCalling("write") && node.now < 5000) node.advance(25);
+    while (!node.isCalling("write") && node.now < 5000) node.run(25);
     return node.now - start;
   };
   node.operate(PUT);
@@ -189,7 +189,7 @@ test("the pause after a failure doubles up to 500 ms, until a call succeeds", ()
   node.operate(PUT);
   expect(pause()).toBe(25);
   // Only one failure came more than a second after the start of its outage.
-  expect(node.eventsOf("databaseFailing")).toMatchObject([{ message: "down" }]);
+  expect(node.history.eventsOf("databaseFailing")).toMatchObject([{ message: "down" }]);
 });
 
 test("an addition stays conditional after conflicts, and its success resets their count", () => {
@@ -198,10 +198,10 @@ test("an addition stays conditional after conflicts, and its success resets thei
   node.operate(ADD);
   node.operate(PUT);
   for (const stamp of [1, 2]) {
-    node.advance(200);
+    node.run(200);
     node.refuse(storedRow("k", stamp, "1"));
   }
-  expect(node.posted).toEqual([{ ...CLAIM, holdMs: 1000 }]);
+  expect(node.posted).toEqual([{ ...CLAIM, holdMs: 1000, to: PEER_A }]);
   expect([node.commit(3).ifStamp, node.commit(4).ifStamp]).toEqual([2, 3]);
 });
 
@@ -216,9 +216,9 @@ test.for([
     const node = new ScriptedNode();
     const id = node.operate(ADD, 10);
     for (let i = 1; i <= losses; i++) node.refuse(storedRow("k", i, "1"));
-    node.receive(CLAIM, peer);
+    node.receive(peer, CLAIM);
     node.refuse(storedRow("k", 9, "1"));
-    node.advance(10);
+    node.run(10);
     expect([node.isCalling("write"), node.outcome(id)]).toMatchObject([
       !yields,
       { mayHaveRun: !yields },
@@ -228,13 +228,13 @@ test.for([
 
 test("a yield outlasts other timers and the rows of other peers", () => {
   const node = new ScriptedNode();
-  node.advance(990);
-  node.receive(CLAIM, PEER_C);
+  node.run(990);
+  node.receive(PEER_C, CLAIM);
   node.operate(ADD);
   node.gossip(storedRow("k", 1, "1"));
-  node.advance(49);
+  node.run(49);
   expect(node.isCalling("write")).toBe(false);
-  node.advance(1);
+  node.run(1);
   expect(node.isCalling("write")).toBe(true);
 });
 
@@ -246,9 +246,9 @@ test.for([
   node.operate({ ...SWAP, computeMs });
   node.operate(PUT);
   node.refuse(storedRow("k", 1, "1"));
-  node.advance(ms - 1);
+  node.run(ms - 1);
   expect(node.isCalling("write")).toBe(false);
-  node.advance(1);
+  node.run(1);
   expect(node.isCalling("write")).toBe(true);
 });
 
@@ -256,7 +256,7 @@ test.for(["is abandoned", "has timed out"])("an update that %s does not keep its
   const node = new ScriptedNode();
   const id = node.operate(SWAP, 10);
   node.operate(PUT);
-  if (end === "has timed out") node.advance(10);
+  if (end === "has timed out") node.run(10);
   node.refuse(storedRow("k", 1, "1"));
   if (end === "is abandoned") node.command({ type: "abandonUpdate", map: "m", key: "k" });
   expect([node.outcome(id), node.isCalling("write")]).toMatchObject([{}, true]);
@@ -269,7 +269,7 @@ test("closing a map drops only its own operations", () => {
   node.command({ type: "close", map: "m" });
   node.commit(1);
   node.commit(2);
-  node.advance(1000);
+  node.run(1000);
   expect(ids.map((id) => node.outcome(id))).toEqual([undefined, undefined, {}]);
   expect([node.isCalling("write"), node.next("changes").cursor]).toEqual([false, "0"]);
   expect(["m", "n", "~maps"].map((name) => node.names.has(name))).toEqual([false, true, true]);
@@ -298,7 +298,7 @@ test("the answer or failure of a call that has timed out is ignored", () => {
   const node = new ScriptedNode();
   const id = node.operate(READ);
   const late = node.next("read");
-  node.advance(5025);
+  node.run(5025);
   late.answer([storedRow("k", 1, "stale")]);
   late.fail();
   expect([node.outcome(id), node.value("k"), node.machine.isBusy]).toEqual([
@@ -312,7 +312,7 @@ test("a slow database is an ERR_DATABASE, and a drain that times out ends once",
   const node = new ScriptedNode();
   const id = node.operate(PUT, 10);
   node.command({ type: "drain", id: 9, map: "m", timeoutMs: 5 });
-  node.advance(1000);
+  node.run(1000);
   expect([node.outcome(id), node.outcome(9)]).toMatchObject([
     { code: "ERR_DATABASE" },
     { isDrained: false },
@@ -324,13 +324,13 @@ test("additions that gather during a pause are written once", () => {
   node.operate(ADD);
   node.next("write").fail();
   node.operate(ADD);
-  node.advance(25);
+  node.run(25);
   expect(node.next("write").writes).toHaveLength(1);
 });
 
 test("a claim does not delay other keys", () => {
   const node = new ScriptedNode();
-  node.receive({ ...CLAIM, key: "other" });
+  node.receive(PEER_A, { ...CLAIM, key: "other" });
   node.operate(ADD);
   expect(node.isCalling("write")).toBe(true);
 });
@@ -344,10 +344,10 @@ test.for([
     const node = new ScriptedNode();
     node.operate(SWAP);
     node.refuse(storedRow("k", 1, "1"));
-    node.advance(ms);
+    node.run(ms);
     for (const one of [READ, ADD, { ...SWAP, losses }]) node.operate(one);
     node.next("read").answer([storedRow("k", 1, "1")]);
-    node.advance(1000);
+    node.run(1000);
     node.commit(2);
     expect(node.value("k")).toBe("2");
   },

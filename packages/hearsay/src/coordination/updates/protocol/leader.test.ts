@@ -13,14 +13,14 @@ type Change = [string, (node: UpdatesNode) => unknown];
 describe.for(["majority", "all"])("under %s", (rule) => {
   /** Runs a call to its end. */
   function ask(node: UpdatesNode, asked: object): unknown {
-    const id = node.run(asked);
+    const id = node.perform(asked);
     while (node.published.length > 0) node.commit();
     return node.outcome(id);
   }
 
   test("a new leader decides nothing until a commit has succeeded", () => {
     const node = new UpdatesNode(rule);
-    const id = node.run(READ);
+    const id = node.perform(READ);
     node.commit(false);
     expect(node.outcome(id)).toBeUndefined();
     node.commit();
@@ -34,13 +34,13 @@ describe.for(["majority", "all"])("under %s", (rule) => {
     ["may not act", (node) => (node.mayAct = false)],
     [
       "lacks a checkpoint",
-      (node) => node.receive({ isWhole: true, checkpoints: { base: "s.1", next: "" } }),
+      (node) => node.learn({ isWhole: true, checkpoints: { base: "s.1", next: "" } }),
     ],
     [
       "has no room for a committed record",
       (node) => {
         node.storeIs = "full";
-        node.receive({ records: [{ key: "=k", value: Uint8Array.of(0) }] });
+        node.learn({ records: [{ key: "=k", value: Uint8Array.of(0) }] });
       },
     ],
   ])("a node that %s refuses reads and writes", ([, change]) => {
@@ -63,7 +63,7 @@ describe.for(["majority", "all"])("under %s", (rule) => {
   ])("after %s, the leader proves its leadership again", ([, change]) => {
     const node = UpdatesNode.proven(rule);
     change(node);
-    expect(node.outcome(node.run(READ))).toBeUndefined();
+    expect(node.outcome(node.perform(READ))).toBeUndefined();
     expect(node.published).toHaveLength(1);
   });
 
@@ -74,9 +74,9 @@ describe.for(["majority", "all"])("under %s", (rule) => {
   test("a value counts until its time to live ends", () => {
     const node = UpdatesNode.proven(rule);
     ask(node, { ...ADD, ttlMs: 50 });
-    node.advance(49);
+    node.run(49);
     expect(ask(node, READ)).toMatchObject({ values: [ONE] });
-    node.advance(1);
+    node.run(1);
     expect([ask(node, READ), ask(node, ADD)]).toMatchObject([{ values: [] }, 1]);
   });
 
@@ -99,12 +99,15 @@ describe.for(["majority", "all"])("under %s", (rule) => {
   });
 
   test.for<Change>([
-    ["passes", (node) => expect(node.outcome(node.run({ before: [], turn: "pass" }))).toBeNull()],
-    ["runs out of time", (node) => node.advance(1000)],
+    [
+      "passes",
+      (node) => expect(node.outcome(node.perform({ before: [], turn: "pass" }))).toBeNull(),
+    ],
+    ["runs out of time", (node) => node.run(1000)],
   ])("a caller that has lost a swap has the turn until it %s", ([, end]) => {
     const node = UpdatesNode.proven(rule);
     expect(ask(node, { before: [ONE], after: ONE })).toEqual({ isDone: false, values: [] });
-    const id = node.run(TURN, "c");
+    const id = node.perform(TURN, "c");
     expect(node.outcome(id)).toBeUndefined();
     end(node);
     expect(node.outcome(id)).toEqual({ isDone: false, values: [] });
@@ -112,24 +115,24 @@ describe.for(["majority", "all"])("under %s", (rule) => {
 
   test("a deposed leader refuses the calls that wait for a turn", () => {
     const node = UpdatesNode.proven(rule);
-    node.run(TURN, "c");
-    const id = node.run(ADD);
+    node.perform(TURN, "c");
+    const id = node.perform(ADD);
     node.follow().tell("ringChanged");
     expect([node.outcome(id), node.machine.deadline]).toMatchObject([NOT_RUN, Infinity]);
   });
 
   test("a cancelled call does not run", () => {
     const node = UpdatesNode.proven(rule);
-    node.run(TURN, "c");
-    node.command({ type: "cancel", key: "k", id: node.run(ADD) });
-    node.advance(1000);
+    node.perform(TURN, "c");
+    node.command({ type: "cancel", key: "k", id: node.perform(ADD) });
+    node.run(1000);
     expect(ask(node, ADD)).toBe(1);
   });
 
   test("a call waits while the store takes committed records", () => {
     const node = UpdatesNode.proven(rule);
     node.storeIs = "silent";
-    node.receive({ records: [{ key: "=k", value: Uint8Array.of(0) }] });
+    node.learn({ records: [{ key: "=k", value: Uint8Array.of(0) }] });
     expect(ask(node, READ)).toBeUndefined();
   });
 });
@@ -137,7 +140,7 @@ describe.for(["majority", "all"])("under %s", (rule) => {
 describe("with a policy", () => {
   test("a write is neither stored nor answered before its own commit", () => {
     const node = UpdatesNode.proven();
-    const id = node.run(ADD);
+    const id = node.perform(ADD);
     node.tell("recorded", { id: node.published[0]!.id - 1, isCommitted: true });
     expect([node.outcome(id), node.value()]).toEqual([undefined, undefined]);
     node.commit();
@@ -147,7 +150,7 @@ describe("with a policy", () => {
   test("calls that arrive during a commit share the next commit, and see each other's writes", () => {
     const node = UpdatesNode.proven();
     const ids = [ADD, { before: [ONE] }, ADD, ADD, { amount: 5, key: "" }].map((asked) =>
-      node.run(asked),
+      node.perform(asked),
     );
     node.commit();
     expect(node.commit().map(({ key }) => key)).toEqual(["=k", "="]);
@@ -170,8 +173,8 @@ describe("with a policy", () => {
 
   test("a read waits only for a write of its own key", () => {
     const node = UpdatesNode.proven();
-    node.run(ADD);
-    const [same, other] = [node.run(READ), node.run({ ...READ, key: "other" })];
+    node.perform(ADD);
+    const [same, other] = [node.perform(READ), node.perform({ ...READ, key: "other" })];
     expect([node.outcome(same), node.outcome(other)]).toMatchObject([undefined, { values: [] }]);
     node.commit();
     expect(node.outcome(same)).toMatchObject({ values: [ONE] });
@@ -181,7 +184,7 @@ describe("with a policy", () => {
     const node = UpdatesNode.proven();
     node.hasLease = false;
     const asked = node.commands("read").length;
-    const id = node.run(READ);
+    const id = node.perform(READ);
     expect([node.outcome(id), node.commands("read").length]).toEqual([undefined, asked + 1]);
     node.commit();
     expect(node.outcome(id)).toMatchObject({ isDone: true });
@@ -194,8 +197,8 @@ describe("with a policy", () => {
     "a lone caller skips an event-loop iteration only if its commit took time: %i ms",
     ([ms, count]) => {
       const node = UpdatesNode.proven();
-      node.run(ADD);
-      node.advance(ms!);
+      node.perform(ADD);
+      node.run(ms!);
       node.commit();
       node.call(ADD);
       expect(node.published).toHaveLength(count!);
@@ -205,7 +208,7 @@ describe("with a policy", () => {
   test("a full replicated state refuses writes", () => {
     const node = UpdatesNode.proven();
     node.ring.replicated.recordBytes = Infinity;
-    expect(node.outcome(node.run(ADD))).toMatchObject(NOT_RUN);
+    expect(node.outcome(node.perform(ADD))).toMatchObject(NOT_RUN);
   });
 
   test.for<Change>([
@@ -214,20 +217,20 @@ describe("with a policy", () => {
       (node) =>
         node.store.mutate({ type: "set", key: "k", value: Uint8Array.of(1) }, node.scene.turn),
     ],
-    ["update", (node) => [node.run(ADD), node.commit()]],
+    ["update", (node) => [node.perform(ADD), node.commit()]],
   ])(
     "take sees a value of %s only in the epoch of the write, and reports a refusal once",
     ([, write]) => {
       const node = UpdatesNode.proven();
-      const take = () => node.outcome(node.run({ ...READ, isTake: true }));
+      const take = () => node.outcome(node.perform({ ...READ, isTake: true }));
       for (const id of [8, 9]) {
         write(node);
         expect(take()).toMatchObject({ values: { length: 1 } });
         node.ring.replicated.epoch = { id, adopts: "none" };
         expect([take(), take()]).toMatchObject([{ values: [] }, { values: [] }]);
       }
-      expect(node.events("takeRefused")).toHaveLength(2);
-      expect(node.outcome(node.run(READ))).toMatchObject({ values: { length: 1 } });
+      expect(node.history.eventsOf("takeRefused")).toHaveLength(2);
+      expect(node.outcome(node.perform(READ))).toMatchObject({ values: { length: 1 } });
     },
   );
 
@@ -242,7 +245,7 @@ describe("with a policy", () => {
     const node = new UpdatesNode();
     node.store.isRestored = true;
     node.ring.replicated.epoch = epoch;
-    node.run(ADD);
+    node.perform(ADD);
     expect(node.published).toMatchObject([{ records: [], epoch: expected }]);
   });
 });
@@ -250,14 +253,14 @@ describe("with a policy", () => {
 describe("without a policy", () => {
   test("a write is answered at once, and later writes are recorded together after 100 ms", () => {
     const node = UpdatesNode.proven("all");
-    expect(node.outcome(node.run(ADD))).toBe(1);
+    expect(node.outcome(node.perform(ADD))).toBe(1);
     node.commit();
-    for (const key of ["k", "other"]) node.run({ ...ADD, key });
-    node.advance(99);
+    for (const key of ["k", "other"]) node.perform({ ...ADD, key });
+    node.run(99);
     expect(node.published).toEqual([]);
-    node.advance(1);
+    node.run(1);
     const follower = new UpdatesNode("all").follow();
-    follower.receive({ records: node.commit() });
+    follower.learn({ records: node.commit() });
     expect([follower.value(), follower.value("other"), node.machine.deadline]).toEqual([
       "2",
       "1",
@@ -271,9 +274,9 @@ describe("without a policy", () => {
     ["records nothing in a full state", (node) => (node.ring.replicated.recordBytes = Infinity), 0],
   ])("a flush %s", ([, change, count]) => {
     const node = UpdatesNode.proven("all");
-    node.run(ADD);
+    node.perform(ADD);
     node.commit();
-    node.run(ADD);
+    node.perform(ADD);
     change(node);
     node.command({ type: "flush" });
     expect(node.published).toHaveLength(count);
@@ -281,19 +284,19 @@ describe("without a policy", () => {
 
   test("a leader that plans to resign records its writes, and refuses further calls", () => {
     const node = UpdatesNode.proven("all");
-    node.run(ADD);
+    node.perform(ADD);
     node.commit();
-    node.run(ADD);
+    node.perform(ADD);
     Object.assign(node.ring.role.lead!, { resignsAt: 1 });
     node.tell("ringChanged");
     expect(node.published).toHaveLength(1);
-    expect(node.outcome(node.run(ADD))).toMatchObject(NOT_RUN);
+    expect(node.outcome(node.perform(ADD))).toMatchObject(NOT_RUN);
   });
 
   test("a call waits until the store has the previous write", () => {
     const node = UpdatesNode.proven("all");
     node.storeIs = "silent";
-    const ids = [node.run(ADD), node.run(ADD)];
+    const ids = [node.perform(ADD), node.perform(ADD)];
     node.storeIs = "working";
     node.tell("ringChanged");
     expect(ids.map((id) => node.outcome(id))).toEqual([1, 2]);
@@ -302,13 +305,13 @@ describe("without a policy", () => {
   test("a write that the store refuses fails with the store's error", () => {
     const node = UpdatesNode.proven("all");
     node.storeIs = "full";
-    expect(node.outcome(node.run(ADD))).toMatchObject({ code: "ERR_QUEUE_FULL" });
+    expect(node.outcome(node.perform(ADD))).toMatchObject({ code: "ERR_QUEUE_FULL" });
   });
 
   test("the first write of an iteration is sent at once, and the second at its end", () => {
     const node = UpdatesNode.proven("all");
     node.call(ADD);
-    node.run(ADD);
+    node.perform(ADD);
     expect(node.mutations).toMatchObject([
       { pace: "frequent" },
       { pace: "gathered" },
@@ -327,9 +330,9 @@ describe("without a policy", () => {
   test("a paused leader refuses calls, and then proves its leadership again", () => {
     const node = UpdatesNode.proven("all");
     node.cameAt = undefined;
-    expect(node.outcome(node.run(ADD))).toMatchObject(NOT_RUN);
+    expect(node.outcome(node.perform(ADD))).toMatchObject(NOT_RUN);
     node.cameAt = 5;
-    const id = node.run(ADD);
+    const id = node.perform(ADD);
     expect(node.outcome(id)).toBeUndefined();
     node.commit();
     expect(node.outcome(id)).toBe(1);
@@ -337,10 +340,10 @@ describe("without a policy", () => {
 
   test("a call that has waited is decided with the current time", () => {
     const node = UpdatesNode.proven("all");
-    node.run({ ...ADD, ttlMs: 500 });
-    node.run(TURN, "c");
-    const id = node.run(ADD);
-    node.advance(1000);
+    node.perform({ ...ADD, ttlMs: 500 });
+    node.perform(TURN, "c");
+    const id = node.perform(ADD);
+    node.run(1000);
     expect(node.outcome(id)).toBe(1);
   });
 });

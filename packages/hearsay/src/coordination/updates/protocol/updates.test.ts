@@ -8,7 +8,7 @@ const READ = { before: [], turn: "none" } as const;
 /** The records that set "k" to 1. */
 function firstRecords() {
   const leader = UpdatesNode.proven();
-  leader.run(ADD);
+  leader.perform(ADD);
   return leader.commit();
 }
 const pulls = (node: UpdatesNode) => node.commands("reconcile").map(({ pullFrom }) => pullFrom);
@@ -35,8 +35,8 @@ describe("the end of a ring", () => {
     ([rule, end]) => {
       const node = UpdatesNode.proven(rule);
       node.storeIs = "silent";
-      node.run({ key: "other", before: [], turn: "take" });
-      const ids = [node.run(ADD), node.run(ADD)];
+      node.perform({ key: "other", before: [], turn: "take" });
+      const ids = [node.perform(ADD), node.perform(ADD)];
       if (end === "reopened") node.ring.run++;
       node.tell(end === "left" ? "ringLeft" : "ringChanged");
       expect(ids.map((id) => node.outcome(id))).toMatchObject([
@@ -49,12 +49,12 @@ describe("the end of a ring", () => {
 
   test("the last commit counts although agreement has forgotten the ring, and later calls are refused", () => {
     const node = UpdatesNode.proven();
-    const id = node.run(ADD);
+    const id = node.perform(ADD);
     node.hasRing = false;
     node.commit();
     node.tell("ringLeft");
     expect([node.outcome(id), node.value()]).toEqual([1, "1"]);
-    expect(node.outcome(node.run(ADD))).toMatchObject({ code: "ERR_NO_OWNER", hasRun: false });
+    expect(node.outcome(node.perform(ADD))).toMatchObject({ code: "ERR_NO_OWNER", hasRun: false });
   });
 
   test("the records of an abandoned replicated state reach the store", () => {
@@ -77,7 +77,7 @@ describe("records", () => {
         scene.turn,
       );
     }
-    node.receive({ records: firstRecords() });
+    node.learn({ records: firstRecords() });
     expect(node.value()).toBeUndefined();
     node.store.mutate({ type: "acceptFetched" }, scene.turn);
     node.command({ type: "ready" });
@@ -88,31 +88,31 @@ describe("records", () => {
     const node = new UpdatesNode().follow();
     node.command({ type: "ready" });
     node.storeIs = "full";
-    node.receive({ records: firstRecords() });
-    node.advance(60_000);
-    expect(node.events("updatesCurrent")).toEqual([]);
+    node.learn({ records: firstRecords() });
+    node.run(60_000);
+    expect(node.history.eventsOf("updatesCurrent")).toEqual([]);
     node.storeIs = "working";
-    node.advance(1600);
+    node.run(1600);
     node.tell("ringChanged");
-    expect([node.value(), node.events("updatesCurrent").length, node.machine.deadline]).toEqual([
-      "1",
-      1,
-      Infinity,
-    ]);
+    expect([
+      node.value(),
+      node.history.eventsOf("updatesCurrent").length,
+      node.machine.deadline,
+    ]).toEqual(["1", 1, Infinity]);
   });
 
   test.for(["s.1", "t.1"])(
     "a replica compares until it has the missed or the current base: %s",
     (checkpoint) => {
       const node = new UpdatesNode().follow();
-      node.receive({ isWhole: true, checkpoints: { base: "s.1", next: "" } });
-      node.receive({ checkpoints: { base: "t.1", next: "" } });
-      node.advance(150);
+      node.learn({ isWhole: true, checkpoints: { base: "s.1", next: "" } });
+      node.learn({ checkpoints: { base: "t.1", next: "" } });
+      node.run(150);
       expect([node.commands("reconcile").length, kept(node)]).toEqual([3, undefined]);
       expect(node.commands("reconcile")[0]).not.toHaveProperty("peer");
       expect(node.mutations).toContainEqual({ type: "askSeen" });
       node.store.mutate({ type: "checkpoint", checkpoint }, node.scene.turn);
-      node.advance(200);
+      node.run(200);
       expect(kept(node)).toBe("t.1");
     },
   );
@@ -122,7 +122,7 @@ describe("records", () => {
     (isClosing) => {
       const node = new UpdatesNode("all").follow();
       node.ring.wanted.isClosing = isClosing;
-      node.receive({ records: firstRecords(), checkpoints: { base: "s.1", next: "s.2" } });
+      node.learn({ records: firstRecords(), checkpoints: { base: "s.1", next: "s.2" } });
       expect(node.mutations.map(({ type }) => type)).toEqual(["agreed", "checkpoint"]);
       expect(kept(node)).toBe(isClosing ? undefined : "s.2");
     },
@@ -131,12 +131,14 @@ describe("records", () => {
   test("a replica with a disk asks for a snapshot until one has the checkpoint", () => {
     const node = new UpdatesNode().follow();
     node.ring.disk.isUsed = true;
-    node.receive({ checkpoints: { base: "", next: "s.1" } });
+    node.learn({ checkpoints: { base: "", next: "s.1" } });
     node.command({ type: "stored", changes: node.store.changes - 1 });
-    const asked = node.events("snapshotWanted");
-    node.advance(50);
+    const asked = node.history.eventsOf("snapshotWanted");
+    node.run(50);
     expect([asked[0]?.isUrgent, kept(node)]).toEqual([true, undefined]);
-    expect(node.events("snapshotWanted").slice(asked.length)).toMatchObject([{ isUrgent: false }]);
+    expect(node.history.eventsOf("snapshotWanted").slice(asked.length)).toMatchObject([
+      { isUrgent: false },
+    ]);
     node.command({ type: "stored", changes: node.store.changes });
     expect(kept(node)).toBe("s.1");
   });
@@ -144,7 +146,7 @@ describe("records", () => {
   test("a reopened store marks its writes with the epoch", () => {
     const node = UpdatesNode.proven();
     node.store = node.scene.node("again").store;
-    node.receive({ isWhole: true });
+    node.learn({ isWhole: true });
     expect(node.store.map.writer).toBe("again@7");
   });
 });
@@ -152,59 +154,59 @@ describe("records", () => {
 function founder(): UpdatesNode {
   const node = new UpdatesNode();
   node.replicas = ["b", "c"];
-  node.receive({ isWhole: true });
+  node.learn({ isWhole: true });
   return node;
 }
 
 describe("rows from before the ring", () => {
   test("the founder decides when the rows of all replicas have arrived", () => {
     const node = founder();
-    node.run(ADD);
-    node.advance(100);
+    node.perform(ADD);
+    node.run(100);
     expect([pulls(node), node.published]).toEqual([["b", "c"], []]);
     node.store.transfer.pulls.clear();
-    node.advance(100);
-    expect([node.published.length, node.events("updatesMissing")]).toEqual([1, []]);
+    node.run(100);
+    expect([node.published.length, node.history.eventsOf("updatesMissing")]).toEqual([1, []]);
   });
 
   test("all replicas are asked again if one disappears before its answer", () => {
     const node = founder();
     node.store.transfer.pulls.delete("b");
     node.gone.push("c");
-    node.advance(10);
+    node.run(10);
     expect(pulls(node)).toEqual(["b", "c", "b"]);
   });
 
   test("the founder neither asks again nor gives up while rows arrive", () => {
     const node = founder();
     node.store.transfer.isInFlight = (now) => now <= 10_000;
-    node.advance(10_000);
-    expect([pulls(node), node.events("updatesMissing")]).toEqual([["b", "c"], []]);
-    node.advance(3000);
-    expect(node.events("updatesMissing")).toMatchObject([{ names: ["b", "c"] }]);
+    node.run(10_000);
+    expect([pulls(node), node.history.eventsOf("updatesMissing")]).toEqual([["b", "c"], []]);
+    node.run(3000);
+    expect(node.history.eventsOf("updatesMissing")).toMatchObject([{ names: ["b", "c"] }]);
   });
 
   test("the time of the map's search does not count against silent replicas", () => {
     const node = new UpdatesNode();
     node.store = node.scene.node("a", {}, true).store;
     node.replicas = ["b"];
-    node.receive({ isWhole: true });
-    node.advance(6000);
+    node.learn({ isWhole: true });
+    node.run(6000);
     node.store.search.end();
     node.command({ type: "ready" });
-    expect([pulls(node), node.events("updatesMissing")]).toEqual([["b"], []]);
+    expect([pulls(node), node.history.eventsOf("updatesMissing")]).toEqual([["b"], []]);
   });
 
   test.for<[string, (node: UpdatesNode) => unknown]>([
     ["a follower", (node) => node.follow()],
     ["a leader without a policy", (node) => (node.ring.rule = "all")],
     ["the leader of a state with records", (node) => node.ring.replicated.records.set("=k", {})],
-    ["a leader that has seen a commit", (node) => node.receive({})],
+    ["a leader that has seen a commit", (node) => node.learn({})],
   ])("%s does not pull", ([, change]) => {
     const node = new UpdatesNode();
     node.replicas = ["b"];
     change(node);
-    node.receive({ isWhole: true });
+    node.learn({ isWhole: true });
     expect(pulls(node)).toEqual([]);
   });
 
@@ -215,9 +217,9 @@ describe("rows from before the ring", () => {
       node.replicas = ["b"];
       if (how === "had") Object.assign(node.ring, { run: 2, rule: "all" });
       else node.tell("ringRuleDiffers");
-      node.receive({ isWhole: true });
-      node.receive({ isWhole: true });
-      expect([pulls(node), node.outcome(node.run(READ))]).toEqual([["b"], undefined]);
+      node.learn({ isWhole: true });
+      node.learn({ isWhole: true });
+      expect([pulls(node), node.outcome(node.perform(READ))]).toEqual([["b"], undefined]);
     },
   );
 
@@ -233,7 +235,7 @@ describe("rows from before the ring", () => {
     node.tell("ringChanged");
     expect([pulls(node), node.published]).toEqual([["voter"], []]);
     node.store.transfer.pulls.clear();
-    node.advance(10);
+    node.run(10);
     expect(node.published).toMatchObject([{ epoch: { id: 8, adopts: "none", mergedIn: 1 } }]);
   });
 
@@ -242,32 +244,38 @@ describe("rows from before the ring", () => {
     node.replicas = ["b", "c"];
     node.ring.replicated.epoch = { id: 7, adopts: "none", mergedIn: 1 };
     node.tell("ringChanged");
-    node.advance(10_000);
-    expect([new Set(pulls(node)), node.events("updatesMissing")]).toEqual([new Set(["b"]), []]);
+    node.run(10_000);
+    expect([new Set(pulls(node)), node.history.eventsOf("updatesMissing")]).toEqual([
+      new Set(["b"]),
+      [],
+    ]);
   });
 });
 
 test("a leader decides again when its store has the missed checkpoint", () => {
   const node = UpdatesNode.proven();
-  node.receive({ isWhole: true, checkpoints: { base: "s.1", next: "" } });
+  node.learn({ isWhole: true, checkpoints: { base: "s.1", next: "" } });
   node.store.mutate({ type: "checkpoint", checkpoint: "s.1" }, node.scene.turn);
-  node.advance(50);
-  expect(node.outcome(node.run(READ))).toMatchObject({ isDone: true });
+  node.run(50);
+  expect(node.outcome(node.perform(READ))).toMatchObject({ isDone: true });
 });
 
 test("a map that still searches is not current, and answers no read", () => {
   const node = UpdatesNode.proven();
   node.store = node.scene.node("again", {}, true).store;
   node.command({ type: "ready" });
-  expect([node.outcome(node.run(READ)), node.events("updatesCurrent")]).toEqual([undefined, []]);
+  expect([node.outcome(node.perform(READ)), node.history.eventsOf("updatesCurrent")]).toEqual([
+    undefined,
+    [],
+  ]);
 });
 
 test("commands and events for a map without a ring are ignored", () => {
   const node = new UpdatesNode();
   node.hasRing = false;
   node.command({ type: "flush" });
-  node.receive({ records: firstRecords() });
-  expect([node.events("updateSettled"), node.mutations]).toEqual([[], []]);
+  node.learn({ records: firstRecords() });
+  expect([node.history.eventsOf("updateSettled"), node.mutations]).toEqual([[], []]);
 });
 
 test("a leader that is elected before its pull after a merge asks all replicas", () => {

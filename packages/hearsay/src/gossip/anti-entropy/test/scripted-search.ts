@@ -1,8 +1,9 @@
 /** One `Searches`, for whose store, directory and peers the test speaks. Peers are numbers. */
-import { RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
-import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import { Script } from "../../../core/composition/test/script.ts";
+import { RecordedEffects } from "../../../core/kernel/index.ts";
+import type { PeerId } from "../../../core/kernel/index.ts";
 import type { InputContext } from "../input-context.ts";
-import type { AntiEntropyMessage, SyncRequest, SyncResponse } from "../messages.ts";
+import type { SyncRequest, SyncResponse } from "../messages.ts";
 import type { AntiEntropyParts } from "../parts.ts";
 import { LostReplicas } from "../replicas.ts";
 import { Searches } from "../searches.ts";
@@ -12,8 +13,7 @@ export function peers(count: number): number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-export class ScriptedSearch {
-  readonly machine: Searches;
+export class ScriptedSearch extends Script<Searches> {
   readonly lost = new LostReplicas();
   replicas: number[];
   members: number[];
@@ -38,12 +38,9 @@ export class ScriptedSearch {
   rows = 0;
   others = 0;
   gap: IncompleteReason | undefined;
-  now = 0 as Instant;
-  readonly #rng = new Sfc32(1);
-  readonly #effects = new RecordedEffects<AntiEntropyMessage>();
-  readonly #log: string[] = [];
 
   constructor(replicas: number[], members = replicas) {
+    super();
     this.replicas = replicas;
     this.members = members;
     const search: StoreSearch = {
@@ -100,7 +97,10 @@ export class ScriptedSearch {
 
   get context(): InputContext {
     const isRelayed = (peer: PeerId): boolean => this.relayed.includes(peer);
-    return { now: this.now, rng: this.#rng, effects: Object.assign(this.#effects, { isRelayed }) };
+    const send = (peer: PeerId, message: never) => this.#sent(peer, message);
+    const post = (peer: PeerId, message: never) => this.#sent(peer, message, "in session");
+    const effects = Object.assign(new RecordedEffects(), { isRelayed, send, post });
+    return { now: this.now, rng: this.rng, effects };
   }
 
   set(changes: Partial<ScriptedSearch>): this {
@@ -155,43 +155,17 @@ export class ScriptedSearch {
     return this;
   }
 
-  run(ms: number): this {
-    const end = (this.now + ms) as Instant;
-    while (this.machine.deadline <= end) {
-      this.now = this.machine.deadline;
-      this.machine.timeout(this.context);
-    }
-    this.now = end;
-    return this;
+  timeout(): void {
+    this.machine.timeout(this.context);
   }
 
-  /** Empties the log of the node's actions, and returns the lines that start with `prefix`. */
-  take(prefix = ""): string[] {
-    this.#logMessages();
-    return this.#log.splice(0).filter((line) => line.startsWith(prefix));
+  #record(...words: unknown[]): void {
+    this.note(words.filter(Boolean).join(" "));
   }
 
-  /** Empties the log. */
-  skip(): this {
-    this.take();
-    return this;
-  }
-
-  #record(...payload: unknown[]): void {
-    this.#logMessages();
-    this.#log.push(payload.filter(Boolean).join(" "));
-  }
-
-  #logMessages(): void {
-    for (const effect of this.#effects.take()) {
-      if (effect.type !== "send" && effect.type !== "post") continue;
-      const message = effect.message as SyncRequest | SyncResponse;
-      const payload =
-        message.type === "syncRequest"
-          ? [message.isChosen ? "choose" : "ask", effect.peer]
-          : ["tell", effect.peer, message.state, message.rows];
-      const path = effect.type === "post" && "in session";
-      this.#log.push([...payload, message.gap, path].filter(Boolean).join(" "));
-    }
+  #sent(peer: PeerId, message: SyncRequest | SyncResponse, path = ""): void {
+    if (message.type === "syncResponse")
+      this.#record("tell", peer, message.state, message.rows, message.gap, path);
+    else this.#record(message.isChosen ? "choose" : "ask", peer, message.gap, path);
   }
 }

@@ -211,7 +211,7 @@ describe("a node's own id", () => {
     const node = new ScriptedExits();
     for (const name of "abc") node.setRow(name).linkUp(name);
     node.linkDown("b").linkDown("c").setRow("c", "dead");
-    expect(node.signal({ type: "incarnationRaised", peer: node.local.peer }).effects).toEqual([]);
+    expect(node.signal("incarnationRaised", "self").effects).toEqual([]);
     expect([node.up("b").effects, node.command({ type: "announce" }).effects]).toEqual([[], []]);
     expect(node.linkUp("a", A, { process: "", incarnation: 0 }).effects).toEqual([]);
     expect(node.named().effects).toMatchObject([
@@ -235,7 +235,7 @@ describe("a node's own id", () => {
   test.for([true, false])("follows a new incarnation or a return, with discovery: %s", (meets) => {
     const node = linked("ab", meets).linkDown("b");
     node.local.incarnation = 2;
-    node.signal({ type: "incarnationRaised", peer: node.local.peer });
+    node.signal("incarnationRaised", "self");
     const sent = { message: introduction(OWN, 2) };
     expect(node.effects).toMatchObject(meets ? [sent, sent] : []);
     expect(node.up("a").effects).toEqual([]);
@@ -255,7 +255,7 @@ describe("a link for the exchange of ids", () => {
   test("opens a second after the first join, to members that are still unknown", () => {
     const node = linked("").up("a").run(500).up("b").up("c").up("d").up("e").linkUp("b");
     node.peers.setChannels(node.peer("c"), NO_CHANNELS);
-    node.signal({ type: "peerDown", peer: node.peer("d"), reason: "failed" });
+    node.down("d", "failed");
     expect(node.run(499).effects).toEqual([]);
     expect([node.run(1).targets("link"), node.machine.deadline]).toEqual([["a", "e"], NEVER]);
     expect(node.linkDown("a").up("f").run(1000).targets("link")).toEqual(["f"]);
@@ -284,7 +284,7 @@ describe("a link for the exchange of ids", () => {
     ["an introduction", (node) => node.linkUp("a", "").receive("a", introduction(A, 1), "link")],
     ["an old peer's hello", (node) => node.input({ type: "linkUp", peer: node.peer("a") })],
     ["a failed dial", (node) => node.linkDown("a")],
-    ["a leave", (node) => node.signal({ type: "peerDown", peer: node.peer("a"), reason: "left" })],
+    ["a leave", (node) => node.down("a", "left")],
   ])("is released once, after %s", ([, end]) => {
     const node = linked("").up("a").run(1000);
     expect(end(node).targets("unlink")).toEqual(["a"]);
@@ -302,7 +302,7 @@ describe("a contact", () => {
   ] as const)("that is down as %s (linked: %s) is kept: %s", ([reason, isLinked, isKept]) => {
     const node = linked("a").linkDown("a").linkUp("a");
     if (!isLinked) node.linkDown("a");
-    node.signal({ type: "peerDown", peer: node.peer("a"), reason });
+    node.down("a", reason);
     expect(node.retains("a")).toBe(isKept);
   });
 

@@ -3,10 +3,10 @@
  * comparisons by default, so no repair can hide a missing message.
  * @module
  */
-import { PeerTable } from "../../../core/composition/index.ts";
-import { channelBit, DAY_MS, encode, RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
-import type { Address, Instant, PeerId, Rng, StreamFailure } from "../../../core/kernel/index.ts";
-import type { TenantEffect, TenantInput } from "../../../core/kernel/index.ts";
+import type { Effect } from "../../../core/composition/test/outputs.ts";
+import { entryOf, Scripted, withMeanDelays } from "../../../core/composition/test/scripted.ts";
+import { channelBit, DAY_MS } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { AntiEntropyConfig, News } from "../../anti-entropy/index.ts";
 import type { MapsConfig } from "../../maps/protocol/index.ts";
 import { Scene, setOf, STORE_CONFIG } from "../../maps/protocol/test/scene.ts";
@@ -14,7 +14,7 @@ import type { Node } from "../../maps/protocol/test/scene.ts";
 import type { PeerEntry } from "../../overlay/index.ts";
 import { KnownPeers } from "../../peer-finder/index.ts";
 import { FixedFindings } from "../../peer-finder/test/fixed-findings.ts";
-import type { MapRelayCommand, MapRelayEvent } from "../context.ts";
+import type { MapRelayEvent } from "../context.ts";
 import { MapRelay } from "../map-relay.ts";
 import { RELAY_CHANNEL } from "../wire.ts";
 import type { Clocks, Flow, RelayMessage, ReplicaStatus } from "../wire.ts";
@@ -30,20 +30,8 @@ interface Options extends Partial<AntiEntropyConfig>, Partial<Pick<MapsConfig, "
   readonly remote?: string;
 }
 
-interface Output {
-  readonly type: string;
-  readonly text: string;
-  readonly at: number;
-  readonly to?: string;
-  readonly message?: RelayMessage;
-}
-
-type MessageOf<T> = Extract<RelayMessage, { type: T }>;
-
 /** The node is named `me`, its usual map `map`, and each peer has a letter. */
-export class ScriptedRelay {
-  readonly peers: PeerTable = new PeerTable();
-  readonly machine: MapRelay;
+export class ScriptedRelay extends Scripted<MapRelay, MapRelayEvent> {
   readonly findings: FixedFindings = new FixedFindings();
   readonly known: KnownPeers;
   view: string;
@@ -53,15 +41,11 @@ export class ScriptedRelay {
   /** This node's latest report on the link to each peer. */
   readonly flows: Map<string, Flow> = new Map();
   readonly #scene = new Scene();
-  readonly #random = new Sfc32(1);
-  /** Each random delay has its mean. */
-  readonly #rng: Rng = {
-    below: (bound) => this.#random.below(bound),
-    unit: () => 0.5,
-    fork: () => this.#rng,
-  };
   readonly #receivedAt = new Map<PeerId, Instant>();
-  #output: Output[] = [];
+  override rng = withMeanDelays();
+  protected override clock = this.#scene;
+  protected override channels = channelBit(RELAY_CHANNEL);
+  protected override recodes = true;
 
   constructor({
     view = "",
@@ -71,41 +55,29 @@ export class ScriptedRelay {
     limits = {},
     ...antiEntropy
   }: Options = {}) {
+    super();
     this.view = view;
-    this.remembered = [...remembered].map(entryNamed);
-    const members = (): PeerId[] => [...this.view].map((name) => this.#peer(name));
+    this.remembered = [...remembered].map(entryOf);
+    this.provide({
+      isReceiving: () => this.isReceiving,
+      receivedAt: (peer) =>
+        this.isReceiving ? this.now : (this.#receivedAt.get(peer) ?? -Infinity),
+    });
+    const parts = { peers: this.peers, view: this.viewOf(() => this.view) };
     this.known = new KnownPeers({
-      peers: this.peers,
-      view: {
-        get members() {
-          return members();
-        },
-      },
+      ...parts,
       remembered: () => this.remembered,
       findings: () => this.findings,
     });
     this.machine = new MapRelay({
+      ...parts,
       name: "me",
-      peers: this.peers,
-      view: {
-        get members() {
-          return members();
-        },
-        get size() {
-          return members().length;
-        },
-        sample: (count) => members().slice(0, count),
-      },
       overlay: hasLinks ? "hyparview" : undefined,
       known: this.known,
-      isInZone: (address) => ![...remote].some((name) => entryNamed(name).address === address),
+      isInZone: (address) => ![...remote].some((name) => entryOf(name).address === address),
       config: { ...STORE_CONFIG, limits, antiEntropy: { intervalMs: DAY_MS, ...antiEntropy } },
       epoch: this.#scene.turn.wallMs / 1000,
     });
-  }
-
-  get now(): Instant {
-    return this.#scene.now as Instant;
   }
 
   get wallMs(): number {
@@ -120,10 +92,6 @@ export class ScriptedRelay {
 
   get keys(): string[] {
     return this.machine.stores.flatMap((store) => [...store.keys()]).sort();
-  }
-
-  command(command: MapRelayCommand): this {
-    return this.#handle({ type: "command", command });
   }
 
   use(store = "map"): this {
@@ -150,47 +118,15 @@ export class ScriptedRelay {
     return this.command({ type: "shutDown", timeoutMs: 8000 });
   }
 
-  // The overlay, the links and the clock
-
-  signal(type: "neighbourUp" | "neighbourDown", name: string, overlay = "hyparview"): this {
-    return this.#handle({ type: "signal", signal: { type, overlay, peer: this.#peer(name) } });
-  }
-
-  linkUp(names: string): this {
-    for (const name of names) this.#handle({ type: "linkUp", peer: this.#peer(name) });
-    return this;
-  }
-
-  linkDown(name: string, reason: StreamFailure | "closed" = "reset"): this {
-    return this.#handle({ type: "linkDown", peer: this.#peer(name), reason });
-  }
-
-  linkFree(name: string): this {
-    return this.#handle({ type: "linkFree", peer: this.#peer(name) });
-  }
-
-  run(ms: number): this {
-    const end = this.now + ms;
-    for (let steps = 0; this.machine.deadline <= end; steps++) {
-      if (steps > 10_000) throw new Error("the deadline does not advance");
-      this.#scene.now = Math.max(this.now, this.machine.deadline);
-      this.#handle({ type: "timeout" });
-    }
-    return this.pause(end - this.now);
-  }
-
-  /** Lets time pass while the process is blocked. */
-  pause(ms: number): this {
-    this.#scene.now += ms;
-    return this;
-  }
-
   // The peers
 
-  receive(name: string, sent: RelayMessage, carrier: "link" | "datagram" = "link"): this {
-    const [from, peer] = [entryNamed(name).address, this.#peer(name)];
-    this.#receivedAt.set(peer, this.now);
-    return this.#handle({ type: "message", message: this.#overWire(sent), from, peer, carrier });
+  override receive(name: string, message: RelayMessage, carrier?: "datagram"): this {
+    this.#receivedAt.set(this.peer(name), this.now);
+    return super.receive(name, message, carrier);
+  }
+
+  override signal(type: "neighbourUp" | "neighbourDown", name: string, more = {}): this {
+    return super.signal(type, name, { overlay: "hyparview", ...more });
   }
 
   /** These peers enter the view, and make themselves neighbours. */
@@ -266,7 +202,7 @@ export class ScriptedRelay {
     const name = store.map.replica;
     for (
       let comparisons;
-      (comparisons = this.sent("comparison", name)).length > 0 && !isInterrupted();
+      (comparisons = this.takeSent("comparison", name)).length > 0 && !isInterrupted();
     ) {
       for (const part of comparisons.flatMap(({ parts }) => parts)) {
         const payload = comparison.answer(part.payload as Uint8Array, this.#scene.turn);
@@ -282,109 +218,58 @@ export class ScriptedRelay {
 
   // The output
 
-  /** Removes and describes the messages, events and other effects of these types, or of all types. */
-  take(...types: string[]): string[] {
-    return this.#remove(({ type }) => types.length === 0 || types.includes(type)).map(
-      ({ text }) => text,
-    );
+  /** Removes the effects of these types, and returns their lines. */
+  takeLines(...kinds: string[]): string[] {
+    return this.takeOnly(...kinds).lines;
   }
 
-  /** Like `take`, with the time of each effect. */
-  timeline(...types: string[]): string[] {
-    return this.#remove(({ type }) => types.includes(type)).map(
-      ({ text, at }) => `${text} at ${at}`,
-    );
+  /** Like `takeLines`, with the time of each effect. */
+  timeline(...kinds: string[]): string[] {
+    return this.takeOnly(...kinds).timedLines;
   }
 
-  /** Removes and returns the messages of one type to one peer. */
-  sent<T extends RelayMessage["type"]>(type: T, to: string): MessageOf<T>[] {
-    return this.#remove((one) => one.type === type && one.to === to).map(
-      ({ message }) => message as MessageOf<T>,
-    );
-  }
-
-  /** Removes and returns the clocks in the messages to one peer. */
+  /** Removes the messages to one peer, and returns their clocks. */
   clocksSent(to: string): Clocks[] {
-    return this.#remove((one) => one.to === to).flatMap(({ message }) =>
-      message?.type === "status" ? (message.clocks ?? []) : [],
-    );
+    const sent = this.takeWhere((one) => one.to === to && "message" in one).sent("status");
+    return sent.flatMap(({ clocks }) => clocks ?? []);
   }
 
-  clear(): this {
-    this.#output = [];
-    return this;
-  }
-
-  #remove(matches: (output: Output) => boolean): Output[] {
-    const removed = this.#output.filter(matches);
-    this.#output = this.#output.filter((output) => !matches(output));
-    return removed;
-  }
-
-  #peer(name: string): PeerId {
-    const peer = this.peers.intern(name, entryNamed(name).address);
-    this.peers.setChannels(peer, channelBit(RELAY_CHANNEL));
-    return peer;
-  }
-
-  #handle(input: TenantInput<RelayMessage, MapRelayCommand>): this {
-    const effects = Object.assign(new RecordedEffects<RelayMessage>(), {
-      isReceiving: () => this.isReceiving,
-      receivedAt: (peer: PeerId) =>
-        this.isReceiving ? this.now : (this.#receivedAt.get(peer) ?? -Infinity),
-    });
-    this.machine.handle(input, this.now, this.#rng, effects);
-    for (const effect of effects.take())
-      this.#output.push({ ...this.#describe(effect), at: this.now });
-    return this;
-  }
-
-  #overWire(message: RelayMessage): RelayMessage {
-    const codecs = this.machine.wire.messages;
-    const bytes = encode(
-      codecs.find(({ type }) => type === message.type)!,
-      message,
-    );
-    const codec = codecs.find(({ prefix }) => prefix.every((byte, i) => bytes[i] === byte))!;
-    return codec.decode(bytes, codec.prefix.length, bytes.length);
-  }
-
-  #describe(effect: TenantEffect<RelayMessage>): Omit<Output, "at"> {
-    switch (effect.type) {
-      case "sendLinked": {
-        const [to, message] = [this.peers.nameOf(effect.peer), this.#overWire(effect.message)];
-        if (message.type === "status" && message.flow) this.flows.set(to, message.flow);
-        if (message.type === "status" && message.route)
-          return { type: "route", text: `${to}: route`, to, message };
-        if (message.type === "status" && message.clocks && message.replicas.length === 0)
-          return { type: "clocks", text: `${to}: clocks`, to, message };
-        return { type: message.type, text: `${to}: ${describeMessage(message)}`, to, message };
-      }
-      case "link":
-      case "unlink":
-      case "awaitLink":
-        return { type: effect.type, text: `${effect.type} ${this.peers.nameOf(effect.peer)}` };
-      case "drop":
-        return { type: "drop", text: `drop ${effect.reason}` };
-      case "notify": {
-        const { event } = effect.event as MapRelayEvent;
-        const details = ["map" in event && event.map, "gap" in event && event.gap];
-        return { type: event.type, text: [event.type, ...details].filter(Boolean).join(" ") };
-      }
-      default:
-        throw new Error(`the relay may use only links, but has asked for "${effect.type}"`);
+  protected override record(effect: Effect<RelayMessage>): void {
+    if (!["sendLinked", "link", "unlink", "awaitLink", "drop", "notify"].includes(effect.type)) {
+      throw new Error(`the relay may use only links, but has asked for "${effect.type}"`);
     }
+    if (effect.type === "sendLinked" && effect.message.type === "status" && effect.message.flow) {
+      this.flows.set(this.nameOf(effect.peer), effect.message.flow);
+    }
+    super.record(effect);
+  }
+
+  protected override kindOf(effect: Effect<RelayMessage>): string {
+    if (effect.type === "notify") return (effect.event as MapRelayEvent).event.type;
+    return "message" in effect ? kindOf(effect.message) : effect.type;
+  }
+
+  protected override describeMessage = describeMessage;
+
+  protected override describeEvent({ event }: MapRelayEvent): string {
+    return [event.type, "map" in event && event.map, "gap" in event && event.gap]
+      .filter(Boolean)
+      .join(" ");
   }
 }
 
-function entryNamed(name: string): PeerEntry {
-  return { name, address: `10.0.0.${name.charCodeAt(0)}:7946` as Address };
+/** Routes and clocks travel in a status, but tests take them separately. */
+function kindOf(message: RelayMessage): string {
+  if (message.type !== "status") return message.type;
+  if (message.route) return "route";
+  return message.clocks && message.replicas.length === 0 ? "clocks" : "status";
 }
 
 /** A status reads like `map=2 source`, where 2 is the distance. */
 function describeMessage(message: RelayMessage): string {
   if (message.type === "handOverAnswer") return message.state;
-  if (message.type !== "status" || message.replicas.length === 0) return message.type;
+  if (message.type !== "status" || message.route || message.replicas.length === 0)
+    return kindOf(message);
   return message.replicas
     .map(
       ({ store, distance, hasSource, isPartial }) =>

@@ -10,9 +10,9 @@ const LOST = [{ gap: "lost" }, ENDED];
 function syncResponse(state: "opening" | "searching" | "complete" | "closed", rows = 0, gap = "") {
   return { type: "syncResponse", store: "map", state, rows, gap } as const;
 }
-const outcome = (node: ScriptedReplica) => node.take("mapPartial", "mapSearchEnded");
+const outcome = (node: ScriptedReplica) => node.takeValues("mapPartial", "mapSearchEnded");
 const answerOf = (node: ScriptedReplica) =>
-  node.receive(1, SYNC_REQUEST).sent("syncResponse").at(-1);
+  node.receive(1, SYNC_REQUEST).takeSent("syncResponse").at(-1);
 
 describe("a search", () => {
   test("asks the replicas, then the other members, and ends with the last answer", () => {
@@ -31,7 +31,7 @@ describe("a search", () => {
         .search()
         .receive(1, syncResponse("complete"))
         .run(3000)
-        .take("syncRequest", "comparison", "summary"),
+        .takeValues("syncRequest", "comparison", "summary"),
     ).toEqual([]);
     expect(node.settle().receivers("syncRequest")).toEqual([1]);
   });
@@ -46,17 +46,19 @@ describe("a search", () => {
   test("waits for silent and opening members, and names them once after a minute", () => {
     const node = new ScriptedReplica([1, 2, 3]).search();
     node.receive(1, syncResponse("closed")).receive(2, syncResponse("opening"));
-    expect(node.run(50_000).take("mapWaits")).toEqual([]);
-    expect(node.run(20_000).take("mapWaits")).toMatchObject([{ members: ["3", "2"] }]);
+    expect(node.run(50_000).takeValues("mapWaits")).toEqual([]);
+    expect(node.run(20_000).takeValues("mapWaits")).toMatchObject([{ members: ["3", "2"] }]);
     expect(outcome(node)).toEqual([]);
   });
 
   test("compares with one complete replica in each try", () => {
     const node = new ScriptedReplica([1, 2]).search();
-    node.receive(1, syncResponse("complete"), false).receive(2, syncResponse("complete"), false);
+    node
+      .receive(1, syncResponse("complete"), "datagram")
+      .receive(2, syncResponse("complete"), "datagram");
     expect(node.receivers("comparison")).toEqual([1]);
     expect(
-      node.run(200).receive(2, syncResponse("complete"), false).receivers("comparison"),
+      node.run(200).receive(2, syncResponse("complete"), "datagram").receivers("comparison"),
     ).toEqual([2]);
   });
 
@@ -93,7 +95,10 @@ describe("a search", () => {
     ([first, gaps]) => {
       const node = new ScriptedReplica([1, 2]).search().receive(1, syncResponse(first));
       node.receive(1, syncResponse("complete", 0, "unread")).serve(1, node.scene.node("1"));
-      expect([node.store.search.isActive, node.take("mapPartial")]).toMatchObject([false, gaps]);
+      expect([node.store.search.isActive, node.takeValues("mapPartial")]).toMatchObject([
+        false,
+        gaps,
+      ]);
     },
   );
 
@@ -127,20 +132,20 @@ describe("a search", () => {
     const waiting = () =>
       new ScriptedReplica([], [1]).search().receive(1, syncResponse("opening", rows));
     expect(outcome(waiting().down(1, "failed").run(0))).toMatchObject(expected);
-    expect(outcome(waiting().session(1, "sessionDown", "refused"))).toMatchObject(expected);
+    expect(outcome(waiting().sessionDown(1, "refused"))).toMatchObject(expected);
   });
 
   test("takes only a refused connection for the exit of a replica", () => {
     const node = new ScriptedReplica([1]).search();
-    expect(outcome(node.session(1, "sessionDown", "replaced"))).toEqual([]);
-    expect(outcome(node.session(1, "sessionDown", "refused"))).toMatchObject(LOST);
+    expect(outcome(node.sessionDown(1, "replaced"))).toEqual([]);
+    expect(outcome(node.sessionDown(1, "refused"))).toMatchObject(LOST);
   });
 
   test.for(["closes the map", "leaves"])(
     "asks everyone again when a member %s, because the contents may have moved",
     (how) => {
       const node = new ScriptedReplica(how === "leaves" ? [1] : [1, 2], [1, 2]).search();
-      node.receive(1, syncResponse("searching")).take("syncRequest");
+      node.receive(1, syncResponse("searching")).takeValues("syncRequest");
       if (how === "leaves") node.down(2, "left").run(0);
       else node.listed(2, false).run(200);
       expect([node.receivers("syncRequest"), outcome(node)]).toEqual([[1], []]);
@@ -149,7 +154,7 @@ describe("a search", () => {
 
   test("asks a member again that has opened the map since its answer", () => {
     const node = new ScriptedReplica([], [1, 2]).search().receive(1, syncResponse("closed"));
-    node.listed(1, true).take("syncRequest");
+    node.listed(1, true).takeValues("syncRequest");
     expect(node.receive(2, syncResponse("closed")).receivers("syncRequest")).toEqual([1]);
   });
 
@@ -175,10 +180,10 @@ describe("a search", () => {
 
   test("lets the searching replica with the most writes go first", () => {
     const node = new ScriptedReplica([1, 2, 3]).search({ hasUnreached: true }).set("own");
-    node.take("syncRequest");
+    node.takeValues("syncRequest");
     for (const [i, rows] of [2, 5, 3].entries())
       node.receive(i + 1, syncResponse("searching", rows));
-    expect([node.sent("syncRequest"), outcome(node)]).toMatchObject([
+    expect([node.takeSent("syncRequest"), outcome(node)]).toMatchObject([
       [{ to: 2, isChosen: true, gap: "unreached" }],
       [],
     ]);
@@ -196,7 +201,7 @@ describe("a search", () => {
     const source = node.scene.node("1");
     node.scene.write(source, "k");
     node.receive(1, syncResponse("complete", 1)).serve(1, source).run(200);
-    expect(node.take("mapFull", "mapInStep", "mapPartial", "mapSearchEnded")).toMatchObject([
+    expect(node.takeValues("mapFull", "mapInStep", "mapPartial", "mapSearchEnded")).toMatchObject([
       { isFull: true },
       ENDED,
     ]);
@@ -205,7 +210,7 @@ describe("a search", () => {
 
   test("leaves no timer and no declaration when the map is closed", () => {
     const node = new ScriptedReplica([1]).search().close();
-    expect([node.machine.deadline, node.take("declare")]).toMatchObject([
+    expect([node.machine.deadline, node.takeValues("declare")]).toMatchObject([
       Infinity,
       [{ isOpen: true }, { isOpen: false }],
     ]);
@@ -216,7 +221,7 @@ describe("a node that is asked for a map", () => {
   test("answers again with each phase of its own search", () => {
     const node = new ScriptedReplica([1]).open({ searches: true }).receive(1, SYNC_REQUEST);
     node.search({ isUnread: true }).receive(1, syncResponse("searching"));
-    expect(node.sent("syncResponse")).toMatchObject([
+    expect(node.takeSent("syncResponse")).toMatchObject([
       { state: "opening" },
       { state: "searching", gap: "unread" },
       { state: "complete" },
@@ -243,7 +248,7 @@ describe("a node that is asked for a map", () => {
       syncResponse("opening", 1),
       syncResponse("opening", 1),
     ]);
-    expect(node.take("storeSought")).toHaveLength(2);
+    expect(node.takeValues("storeSought")).toHaveLength(2);
   });
 
   test("counts the replaced writes of its snapshot, so that the newest snapshot goes first", () => {
@@ -272,7 +277,9 @@ describe("a node that is asked for a map", () => {
     const node = new ScriptedReplica([1]).open({ searches: true });
     const payload = node.scene.node("1").comparison.begin(node.scene.turn);
     const message = { type: "comparison", parts: [{ store: "map", step: 0, payload }] } as const;
-    expect(node.receive(1, message).receive(1, message, false).receivers("comparison")).toEqual([]);
+    expect(
+      node.receive(1, message).receive(1, message, "datagram").receivers("comparison"),
+    ).toEqual([]);
     expect(node.search().receive(1, message).receivers("comparison")).toEqual([1]);
   });
 });

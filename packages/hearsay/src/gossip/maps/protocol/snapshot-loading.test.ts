@@ -95,13 +95,13 @@ test("a replica is no source, and has not seen the snapshot's writes, until its 
   node.receive(1, { type: "syncRequest", store: "map", isChosen: true, gap: "" }).mutate(NEXT_STEP);
   node.command({ type: "reconcile", id: 1, store: "map" });
   expect([
-    node.take("syncResponse", "comparison"),
+    node.takeValues("syncResponse", "comparison"),
     node.store.map.hasSeen("earlier", 600),
   ]).toMatchObject([[{ state: "opening" }], false]);
-  expect(node.mutate(NEXT_STEP).sent("syncResponse")).toMatchObject([
+  expect(node.mutate(NEXT_STEP).takeSent("syncResponse")).toMatchObject([
     { state: "complete", rows: 600 },
   ]);
-  expect(node.take("mapLoading", "mapLoaded").map(({ type }) => type)).toEqual([
+  expect(node.takeValues("mapLoading", "mapLoaded").map(({ type }) => type)).toEqual([
     "mapLoading",
     "mapLoading",
     "mapLoaded",
@@ -112,7 +112,7 @@ test("a large snapshot begins in a later step, and loses no row of a split page"
   const node = new ScriptedReplica([]).open();
   node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 4400), timeoutMs: Infinity });
   expect(node.mutate({ type: "acceptFetched" }).store.size).toBe(0);
-  while (node.take("mapLoading").length > 0) node.mutate(NEXT_STEP);
+  while (node.takeValues("mapLoading").length > 0) node.mutate(NEXT_STEP);
   expect([node.store.size, node.store.isLoading]).toEqual([4400, false]);
 });
 

@@ -12,12 +12,12 @@ function answer(state: "complete" | "refused" | "comparing", ticket = 1) {
   return { type: "handOverAnswer", store: "map", ticket, state } as const;
 }
 const writer = (...replicas: number[]) => new ScriptedReplica(replicas).open().set("k");
-const outcome = (node: ScriptedReplica) => node.take("storeHandedOver", "storeRefused");
+const outcome = (node: ScriptedReplica) => node.takeValues("storeHandedOver", "storeRefused");
 
 describe("a hand-over", () => {
   test("of an empty map asks nobody", () => {
     const node = handOver(new ScriptedReplica([1]).open());
-    expect([outcome(node), node.sent("handOver")]).toMatchObject([[DONE], []]);
+    expect([outcome(node), node.takeSent("handOver")]).toMatchObject([[DONE], []]);
   });
 
   test("waits for the snapshot, and ends if there is none", () => {
@@ -25,7 +25,7 @@ describe("a hand-over", () => {
     expect(outcome(node.run(3000))).toEqual([]);
     expect([
       outcome(node.mutate({ type: "noSnapshot" }).run(50)),
-      node.sent("handOver"),
+      node.takeSent("handOver"),
     ]).toMatchObject([[DONE], []]);
   });
 
@@ -47,7 +47,7 @@ describe("a hand-over", () => {
 
   test("quadruples the asked replicas every 50 ms, until it has asked all", () => {
     const node = handOver(writer(...Array.from({ length: 20 }, (_, i) => i + 1)));
-    expect([0, 50, 50, 50].map((ms) => node.run(ms).sent("handOver").length)).toEqual([
+    expect([0, 50, 50, 50].map((ms) => node.run(ms).takeSent("handOver").length)).toEqual([
       1, 3, 12, 4,
     ]);
   });
@@ -72,7 +72,7 @@ describe("a hand-over", () => {
         { ...DONE, id: 2 },
         { ...LOSS, id: 1 },
       ]);
-      expect(node.sent("handOver")).toHaveLength(writes ? 2 : 1);
+      expect(node.takeSent("handOver")).toHaveLength(writes ? 2 : 1);
     },
   );
 
@@ -80,7 +80,7 @@ describe("a hand-over", () => {
     ["the map stays open after all", (node) => node.ending(false)],
     ["the map is closed", (node) => node.close()],
     ["the only replica closes the map", (node) => node.listed(1, false)],
-    ["the only replica has exited", (node) => node.session(1, "sessionDown", "refused")],
+    ["the only replica has exited", (node) => node.sessionDown(1, "refused")],
   ])("ends at once when %s", ([, act]) => {
     expect(outcome(act(handOver(writer(1))))).toMatchObject([DONE]);
   });
@@ -103,7 +103,7 @@ describe("a hand-over", () => {
   });
 
   test("repeats its question after a lost session", () => {
-    const node = handOver(writer(1)).run(200).session(1, "sessionDown", "replaced");
+    const node = handOver(writer(1)).run(200).sessionDown(1, "replaced");
     expect(node.run(50).receivers("handOver")).toEqual([1, 1]);
   });
 
@@ -149,7 +149,7 @@ function askedBy(node: ScriptedReplica, ...keys: string[]) {
   for (const key of keys) node.scene.write(closing, key);
   const { high, low } = closing.comparison.succession.fingerprint();
   const ask = () => node.receive(1, { type: "handOver", store: "map", ticket: 4, high, low });
-  const states = () => node.sent("handOverAnswer").map(({ state }) => state);
+  const states = () => node.takeSent("handOverAnswer").map(({ state }) => state);
   return { node: ask(), closing, ask, states };
 }
 
@@ -172,7 +172,7 @@ describe("a successor", () => {
     const { node, closing, ask, states } = askedBy(new ScriptedReplica([1]).open());
     node.serve(1, closing);
     expect(states()).toEqual(["comparing", "complete"]);
-    expect([ask().sent("comparison"), states()]).toEqual([[], ["complete"]]);
+    expect([ask().takeSent("comparison"), states()]).toEqual([[], ["complete"]]);
   });
 
   test("pulls before its search has begun, and then reports no loss of its source", () => {
@@ -187,12 +187,12 @@ describe("a successor", () => {
       true,
     ]);
     node.search().down(1, "failed").run(0);
-    expect([store.search.isActive, node.take("mapPartial")]).toEqual([false, []]);
+    expect([store.search.isActive, node.takeValues("mapPartial")]).toEqual([false, []]);
   });
 
   test("ends its search with the closing replica as its source", () => {
     const { node, closing } = askedBy(new ScriptedReplica([1]).search(), "a");
-    expect(node.serve(1, closing).take("mapInStep")).toMatchObject([{ replica: "1" }]);
+    expect(node.serve(1, closing).takeValues("mapInStep")).toMatchObject([{ replica: "1" }]);
   });
 
   test("does not confirm rows for which it has no room", () => {
@@ -206,11 +206,13 @@ describe("a successor", () => {
 
   test("repeats an unanswered pull after 1.5, 3 and 6 s, and gives up after two minutes", () => {
     const { node, states } = askedBy(new ScriptedReplica([], [1]).open(), "a");
-    const pulls = [1499, 1, 2999, 1, 5999, 1].map((ms) => node.run(ms).take("comparison").length);
+    const pulls = [1499, 1, 2999, 1, 5999, 1].map(
+      (ms) => node.run(ms).takeValues("comparison").length,
+    );
     expect([pulls, states()]).toEqual([[1, 1, 0, 1, 0, 1], ["comparing"]]);
     node.scene.now = 120_001;
-    node.run(0).take("comparison");
-    expect([states(), node.run(1000).sent("comparison")]).toEqual([["refused"], []]);
+    node.run(0).takeValues("comparison");
+    expect([states(), node.run(1000).takeSent("comparison")]).toEqual([["refused"], []]);
   });
 
   test("stops pulling when the asker has closed the map", () => {
@@ -229,8 +231,8 @@ describe("a successor", () => {
 
   test("that lacks the map has 50 ms to open it, and then names another replica", () => {
     const { node, states } = askedBy(new ScriptedReplica([1, 2]), "a");
-    expect([node.run(49).take("storeUnknown").length, states()]).toEqual([1, []]);
-    expect(node.run(1).take("handOverHint", "handOverAnswer")).toMatchObject([
+    expect([node.run(49).takeValues("storeUnknown").length, states()]).toEqual([1, []]);
+    expect(node.run(1).takeValues("handOverHint", "handOverAnswer")).toMatchObject([
       { member: "2", ticket: 4 },
       { state: "refused", ticket: 4 },
     ]);
@@ -242,6 +244,6 @@ describe("a successor", () => {
         .run(50)
         .receive(3, answer("complete")),
     );
-    expect(node.sent("handOverHint")).toMatchObject([{ to: 1, member: "3" }]);
+    expect(node.takeSent("handOverHint")).toMatchObject([{ to: 1, member: "3" }]);
   });
 });

@@ -12,14 +12,14 @@ const DECLINED = { type: "declined", store: "map", ticket: 7, isEnding: false } 
 const nodeWith = (...replicas: number[]) => new ScriptedReplica(replicas).open();
 /** The peers that were asked for a confirmation since the last call. */
 const asked = (node: ScriptedReplica) =>
-  node.sent("change").flatMap(({ to, ticket }) => (ticket === 0 ? [] : to));
+  node.takeSent("change").flatMap(({ to, ticket }) => (ticket === 0 ? [] : to));
 
 describe("a write that waits for copies", () => {
   test("goes to all replicas, and is kept when enough different replicas have confirmed", () => {
     const node = nodeWith(1, 2, 3).set("k", { ...ONE, copies: 2 });
-    expect(node.sent("change").map(({ ticket }) => ticket)).toEqual([7, 7, 0]);
-    expect(node.receive(1, CONFIRMED).receive(1, CONFIRMED).take("mapKept")).toEqual([]);
-    expect(node.receive(2, CONFIRMED).take("mapKept")).toMatchObject([{ ticket: 7 }]);
+    expect(node.takeSent("change").map(({ ticket }) => ticket)).toEqual([7, 7, 0]);
+    expect(node.receive(1, CONFIRMED).receive(1, CONFIRMED).takeValues("mapKept")).toEqual([]);
+    expect(node.receive(2, CONFIRMED).takeValues("mapKept")).toMatchObject([{ ticket: 7 }]);
     expect(asked(node.run(3000))).toEqual([]);
   });
 
@@ -28,12 +28,12 @@ describe("a write that waits for copies", () => {
     ["is shutting down", (node) => node.receive(1, { ...DECLINED, isEnding: true })],
     ["closes the map", (node) => node.listed(1, false)],
     ["crashes", (node) => node.down(1, "failed")],
-    ["loses its session", (node) => node.session(1, "sessionDown", "replaced")],
+    ["loses its session", (node) => node.sessionDown(1, "replaced")],
     ["is silent", (node) => node.run(750)],
   ])("asks the next replica when the first replica %s", ([, fail]) => {
     const node = nodeWith(1, 2, 3).set("k", ONE);
     fail(node);
-    expect([asked(node), node.take("mapKept")]).toEqual([[1, 2], []]);
+    expect([asked(node), node.takeValues("mapKept")]).toEqual([[1, 2], []]);
   });
 
   test("doubles the asked replicas after each timeout", () => {
@@ -47,7 +47,7 @@ describe("a write that waits for copies", () => {
       const node = nodeWith(1)
         .set("k", ONE)
         .receive(1, { ...DECLINED, isEnding });
-      expect(node.take("mapKept")).toHaveLength(Number(isEnding));
+      expect(node.takeValues("mapKept")).toHaveLength(Number(isEnding));
     },
   );
 
@@ -55,7 +55,7 @@ describe("a write that waits for copies", () => {
     const node = nodeWith(1)
       .set("k", { ...ONE, copies: 2 })
       .receive(1, CONFIRMED);
-    expect(node.receive(1, { ...DECLINED, isEnding: true }).take("mapKept")).toEqual([]);
+    expect(node.receive(1, { ...DECLINED, isEnding: true }).takeValues("mapKept")).toEqual([]);
   });
 
   test.for([
@@ -65,9 +65,7 @@ describe("a write that waits for copies", () => {
   ] as const)(
     "is repeated after a lost session unless the peer is gone: %s",
     ([reason, expected]) => {
-      expect(asked(nodeWith(1).set("k", ONE).session(1, "sessionDown", reason).run(3000))).toEqual(
-        expected,
-      );
+      expect(asked(nodeWith(1).set("k", ONE).sessionDown(1, reason).run(3000))).toEqual(expected);
     },
   );
 
@@ -82,25 +80,25 @@ describe("a write that waits for copies", () => {
   );
 
   test("is sent as soon as a full session has room", () => {
-    const node = nodeWith(1).session(1, "sessionFull").set("k", ONE);
+    const node = nodeWith(1).session("sessionFull", 1).set("k", ONE);
     expect(asked(node)).toEqual([]);
-    expect(asked(node.session(1, "sessionFree"))).toEqual([1]);
+    expect(asked(node.session("sessionFree", 1))).toEqual([1]);
   });
 
   test("follows an older write to the replica that has confirmed it", () => {
     const node = nodeWith(1, 2)
       .set("a", ONE)
       .set("b", { ...ONE, ticket: 8 });
-    node.run(750).take("change");
-    expect(node.receive(2, CONFIRMED).sent("change")).toMatchObject([{ to: 2, ticket: 8 }]);
+    node.run(750).takeValues("change");
+    expect(node.receive(2, CONFIRMED).takeSent("change")).toMatchObject([{ to: 2, ticket: 8 }]);
   });
 
   test("is not delayed by an older write that wants too many copies", () => {
     const node = nodeWith(1, 2)
       .set("a", { ...ONE, copies: 3 })
       .set("b", { ...ONE, ticket: 8 });
-    node.run(749).take("change");
-    expect(node.run(1).sent("change")).toMatchObject([{ to: 2, ticket: 8 }]);
+    node.run(749).takeValues("change");
+    expect(node.run(1).takeSent("change")).toMatchObject([{ to: 2, ticket: 8 }]);
   });
 
   test("is not offered again after the program has given up", () => {
@@ -112,7 +110,7 @@ describe("a write that waits for copies", () => {
     "does not rely on a replica that %s, until it sends a message",
     (how) => {
       const node = nodeWith(1, 2).set("a", ONE);
-      (how === "declined" ? node.receive(1, DECLINED) : node.run(750)).take("change");
+      (how === "declined" ? node.receive(1, DECLINED) : node.run(750)).takeValues("change");
       expect(asked(node.set("b", { ...ONE, ticket: 8 }))).toEqual([1, 2]);
       expect(
         asked(node.receive(1, { ...CONFIRMED, ticket: 8 }).set("c", { ...ONE, ticket: 9 })),
@@ -132,7 +130,7 @@ describe("a write that waits for copies", () => {
     ).toEqual([1, 1, 1, 2]);
     const held = node
       .run(7)
-      .sent("change")
+      .takeSent("change")
       .map(({ to, delta }) => [to, node.store.codec.readDelta(delta!).rows]);
     expect(held).toMatchObject([[2, [{ key: "b" }, { key: "c" }]]]);
   });
@@ -154,14 +152,14 @@ describe("a write that does not wait", () => {
   });
 
   test("skips a replica for a second after a refused connection", () => {
-    const node = nodeWith(1, 2).session(1, "sessionDown", "refused");
+    const node = nodeWith(1, 2).sessionDown(1, "refused");
     expect([999, 1].map((ms) => node.run(ms).set("k").receivers("change"))).toEqual([[2], [1, 2]]);
   });
 });
 
 /** Acknowledges the multicasts in flight, and returns their receivers. */
 function acknowledge(node: ScriptedReplica, { silent = 0, refusing = 0 } = {}): number[] {
-  return node.sent("changeMulticast").map(({ to, id }) => {
+  return node.takeSent("changeMulticast").map(({ to, id }) => {
     const refusals = Number(to === refusing);
     if (to !== silent)
       node.receive(to, { type: "changeAck", id, replicas: 1, answers: 1, refusals, silent: [] });
@@ -172,14 +170,14 @@ function acknowledge(node: ScriptedReplica, { silent = 0, refusing = 0 } = {}): 
 describe("a write that waits for all replicas", () => {
   test("names a silent replica, and does not count it", () => {
     const node = nodeWith(1, 2, 3).set("k", ALL);
-    expect([acknowledge(node, { silent: 2 }), node.take("mapKept")]).toEqual([[1, 2, 3], []]);
-    expect(node.run(750).take("mapKept")).toMatchObject([{ copies: 2, unconfirmed: ["2"] }]);
+    expect([acknowledge(node, { silent: 2 }), node.takeValues("mapKept")]).toEqual([[1, 2, 3], []]);
+    expect(node.run(750).takeValues("mapKept")).toMatchObject([{ copies: 2, unconfirmed: ["2"] }]);
   });
 
   test.for([1, 2])("is not kept if replica %i refuses it", (refusing) => {
     const node = nodeWith(1, 2).set("k", ALL);
     acknowledge(node, { refusing });
-    expect(node.run(3000).take("mapKept")).toEqual([]);
+    expect(node.run(3000).takeValues("mapKept")).toEqual([]);
   });
 
   test("also waits for a replica that has replaced another during the wave", () => {
@@ -188,8 +186,8 @@ describe("a write that waits for all replicas", () => {
       .set("k", ALL)
       .listed(2, false)
       .listed(3, true);
-    expect([acknowledge(node), node.take("mapKept")]).toEqual([[1, 2], []]);
-    expect([acknowledge(node), node.take("mapKept")]).toMatchObject([
+    expect([acknowledge(node), node.takeValues("mapKept")]).toEqual([[1, 2], []]);
+    expect([acknowledge(node), node.takeValues("mapKept")]).toMatchObject([
       [1, 3],
       [{ copies: 2, unconfirmed: [] }],
     ]);
@@ -202,7 +200,7 @@ describe("a write that waits for all replicas", () => {
       .set("b", { ...ALL, ticket: 8 })
       .mutate({ type: "unawait", ticket: 7 });
     expect(acknowledge(node.settle())).toEqual([]);
-    expect([acknowledge(node.search().run(100)), node.take("mapKept")]).toMatchObject([
+    expect([acknowledge(node.search().run(100)), node.takeValues("mapKept")]).toMatchObject([
       [1],
       [{ ticket: 8 }],
     ]);
@@ -216,14 +214,14 @@ describe("a write that waits for all replicas", () => {
     expect([
       acknowledge(node).length,
       acknowledge(node).length,
-      node.take("mapKept").length,
+      node.takeValues("mapKept").length,
     ]).toEqual([35, 5, 40]);
   });
 
   test("stops waiting for a replica that has crashed or exited", () => {
     const waiting = () => nodeWith(1).set("k", ALL);
-    expect(waiting().down(1, "failed").take("mapKept")).toMatchObject([{ copies: 0 }]);
-    expect(waiting().session(1, "sessionDown", "refused").take("mapKept")).toMatchObject([
+    expect(waiting().down(1, "failed").takeValues("mapKept")).toMatchObject([{ copies: 0 }]);
+    expect(waiting().sessionDown(1, "refused").takeValues("mapKept")).toMatchObject([
       { copies: 0 },
     ]);
   });
@@ -239,7 +237,7 @@ describe("a write that waits for all replicas", () => {
     const node = nodeWith(1, 2).down(1, "failed").run(1);
     act(node);
     acknowledge(node.set("k", ALL));
-    expect(node.take("mapKept")).toMatchObject([{ unconfirmed }]);
+    expect(node.takeValues("mapKept")).toMatchObject([{ unconfirmed }]);
   });
 });
 
@@ -256,16 +254,18 @@ describe.for<[string, () => ScriptedReplica, { type: string }, number]>([
     const node = make();
     for (const ticket of [7, 0])
       node.receive(1, { type: "change", store: "map", delta, reach: 0, ticket });
-    expect(node.take("confirmed", "declined")).toMatchObject([{ ...answer, to: 1, ticket: 7 }]);
+    expect(node.takeValues("confirmed", "declined")).toMatchObject([
+      { ...answer, to: 1, ticket: 7 },
+    ]);
   });
 
   test("never declines a datagram", () => {
     const node = make().receive(
       1,
       { type: "offer", store: "map", delta, hops: 0, ticket: 7 },
-      false,
+      "datagram",
     );
-    expect(node.take("confirmed", "declined")).toMatchObject(
+    expect(node.takeValues("confirmed", "declined")).toMatchObject(
       answer.type === "confirmed" ? [answer] : [],
     );
   });
@@ -278,7 +278,9 @@ describe.for<[string, () => ScriptedReplica, { type: string }, number]>([
       reach: 0,
       id: 3,
     });
-    expect(node.sent("changeAck")).toMatchObject([{ id: 3, replicas: 1, answers: 1, refusals }]);
+    expect(node.takeSent("changeAck")).toMatchObject([
+      { id: 3, replicas: 1, answers: 1, refusals },
+    ]);
   });
 });
 
@@ -290,7 +292,7 @@ describe("a summary", () => {
   test("shows that the peer has this node's writes only if it is equal, and otherwise starts a comparison", () => {
     const node = nodeWith(1).set("k");
     const [different, equal] = [nodeWith(1), nodeWith(1).set("k")].map(
-      (peer) => peer.run(1000).sent("summary")[0]!,
+      (peer) => peer.run(1000).takeSent("summary")[0]!,
     );
     const { unreplicated } = node.store.copies;
     expect([node.receive(1, different!).receivers("comparison"), unreplicated.isShared]).toEqual([
@@ -306,9 +308,11 @@ describe("a summary", () => {
   test("leads to the map that differs among many", () => {
     const [ann, bob] = [nodeWith(1), nodeWith(1)];
     for (const store of "abcde") for (const node of [ann, bob]) node.open({}, store);
-    ann.mutate(setOf("k"), "c").run(1000).take("comparison");
-    ann.receive(1, bob.receive(1, ann.sent("summary")[0]!).sent("summary")[0]!);
-    const compared = ann.sent("comparison").flatMap(({ parts }) => parts.map(({ store }) => store));
+    ann.mutate(setOf("k"), "c").run(1000).takeValues("comparison");
+    ann.receive(1, bob.receive(1, ann.takeSent("summary")[0]!).takeSent("summary")[0]!);
+    const compared = ann
+      .takeSent("comparison")
+      .flatMap(({ parts }) => parts.map(({ store }) => store));
     expect(compared).toContain("c");
     expect(compared.length).toBeLessThan(6);
   });
@@ -321,7 +325,7 @@ describe("a summary", () => {
     const summaries = [10, 10, 10, 10, 10, 0].map((changes) => {
       for (let i = 0; i < changes; i++)
         node.receive(1, { type: "change", store: "map", delta, reach: 0, ticket: 0 });
-      return node.run(1000).sent("summary").length;
+      return node.run(1000).takeSent("summary").length;
     });
     expect(summaries).toEqual([0, 0, 0, 1, 0, 1]);
   });
@@ -340,14 +344,14 @@ describe("a relay", () => {
       node
         .close()
         .receive(10, { ...head, type: "change", ticket: 7 })
-        .sent("change"),
+        .takeSent("change"),
     ).toMatchObject([{ to: 1, ticket: 0 }]);
   });
 
   test("gives the branch of a full session to the next replica", () => {
     const { node, head } = relayOf(1, 2, 4, 5, 6, 10);
-    node.session(4, "sessionFull").receive(10, { ...head, type: "change", ticket: 0 });
-    expect(node.sent("change")).toMatchObject([{ to: 5, reach: 5 }, { to: 2 }, { to: 1 }]);
+    node.session("sessionFull", 4).receive(10, { ...head, type: "change", ticket: 0 });
+    expect(node.takeSent("change")).toMatchObject([{ to: 5, reach: 5 }, { to: 2 }, { to: 1 }]);
   });
 
   test("echoes the answers, refusals and silent replicas of its branch", () => {
@@ -356,7 +360,7 @@ describe("a relay", () => {
       silent: 1,
       refusing: 2,
     });
-    expect(node.run(750).sent("changeAck")).toMatchObject([
+    expect(node.run(750).takeSent("changeAck")).toMatchObject([
       { to: 10, id: 9, replicas: 4, answers: 3, refusals: 1, silent: ["1"] },
     ]);
   });
@@ -367,7 +371,7 @@ describe("a relay", () => {
   ] as const)("that %s is bypassed after multicast %i", ([, multicasts, replicas]) => {
     const node = nodeWith(1, 2, 3).set("k", ALL);
     for (let i = 0; i < multicasts; i++) {
-      for (const { to, id } of node.sent("changeMulticast"))
+      for (const { to, id } of node.takeSent("changeMulticast"))
         node.receive(to, {
           type: "changeAck",
           id,
@@ -377,9 +381,9 @@ describe("a relay", () => {
           silent: [],
         });
     }
-    expect([node.sent("changeMulticast").map(({ reach }) => reach), node.take("mapKept")]).toEqual([
-      [0, 0, 0],
-      [],
-    ]);
+    expect([
+      node.takeSent("changeMulticast").map(({ reach }) => reach),
+      node.takeValues("mapKept"),
+    ]).toEqual([[0, 0, 0], []]);
   });
 });

@@ -4,7 +4,8 @@ import type { HearsayError } from "../../../core/kernel/index.ts";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
 import { storedSizeOf } from "../../broadcast/index.ts";
 import type { ReliableCommand } from "../../reliable-broadcast/index.ts";
-import type { Outputs, Sent } from "../../reliable-broadcast/test/outputs.ts";
+import type { Sent } from "../../../core/composition/test/outputs.ts";
+import type { ReliableMessage } from "../../reliable-broadcast/wire.ts";
 import { ScriptedNode, upTo } from "../../reliable-broadcast/test/scripted-node.ts";
 import type { Setup } from "../../reliable-broadcast/test/scripted-node.ts";
 import { GossipPublications } from "./gossip-publications.ts";
@@ -40,7 +41,7 @@ class Publisher {
   isCongested = false;
   timers = 0;
   readonly #stop = new AbortController();
-  readonly #offers: Sent<"offer">[] = [];
+  readonly #offers: Sent<ReliableMessage, "offer">[] = [];
 
   constructor({ isFirst = false, ...setup }: Setup & { isFirst?: boolean } = {}) {
     const node = (this.node = new ScriptedNode({ maxCount: 16, ...setup }));
@@ -123,7 +124,7 @@ class Publisher {
     this.#dispatch(this.node.command(command));
   }
 
-  #dispatch(outputs: Outputs): void {
+  #dispatch(outputs: ScriptedNode): void {
     this.#offers.push(...outputs.sent("offer"));
     this.published.push(...outputs.delivered.map(({ payload }) => payload[0]));
     for (const type of outputs.eventTypes) {

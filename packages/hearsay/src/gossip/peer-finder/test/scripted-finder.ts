@@ -1,10 +1,10 @@
 /** One `PeerFinder`, for whose list, overlay and peers the test speaks. Hosts are numbers, and the node is host 0. */
-import { PeerTable } from "../../../core/composition/index.ts";
-import { encode, NO_CHANNELS, RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
+import type { Effect } from "../../../core/composition/test/outputs.ts";
+import { Scripted } from "../../../core/composition/test/scripted.ts";
+import { encode, NO_CHANNELS } from "../../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
-  Instant,
   Message,
   StreamFailure,
   TenantInput,
@@ -36,8 +36,7 @@ export function departure(host: number, ageMs = 0): Departure {
   return { name: hashOf(name), address: hashOf(address), run: host, ageMs };
 }
 
-export class ScriptedFinder {
-  readonly machine: PeerFinder;
+export class ScriptedFinder extends Scripted<PeerFinder, FinderEvent["event"]> {
   readonly known: KnownPeers;
   /** With `undefined`, lookups fail. */
   list: number[] | undefined;
@@ -48,14 +47,9 @@ export class ScriptedFinder {
   contacts: readonly Contact[] = [];
   missesProbes = false;
   asked: (Inquiry & { host: number })[] = [];
-  events: (FinderEvent["event"] & { at: number })[] = [];
-  now = 0 as Instant;
-  readonly #rng = new Sfc32(1);
+  protected override channels = NO_CHANNELS;
   readonly #dialed = new Map<ExchangeId, number>();
   readonly #unanswered: ExchangeId[] = [];
-  readonly #inputs: TenantInput<Message, FinderCommand>[] = [
-    { type: "start", channels: NO_CHANNELS },
-  ];
   #reply: InquiryReply | undefined;
 
   constructor(
@@ -63,18 +57,13 @@ export class ScriptedFinder {
     list: number[],
     behaviour: (host: number) => Behaviour = () => ({}),
   ) {
-    const peers = new PeerTable();
-    const members = () =>
-      this.view.map(entry).map(({ name, address }) => peers.intern(name, address));
+    super();
+    this.react(() => this.start());
     this.list = list;
     this.behaviour = behaviour;
     this.known = new KnownPeers({
-      peers,
-      view: {
-        get members() {
-          return members();
-        },
-      },
+      peers: this.peers,
+      view: this.viewOf(() => this.view.map((host) => entry(host).name)),
       remembered: () =>
         this.contacts.map(({ address, expects }) => ({
           address,
@@ -100,20 +89,12 @@ export class ScriptedFinder {
     return this.known.isAlone();
   }
 
-  timesOf(type: FinderEvent["event"]["type"]): number[] {
-    return this.events.filter((event) => event.type === type).map(({ at }) => at);
-  }
-
-  set(
-    changes: Partial<
-      Pick<this, "list" | "behaviour" | "view" | "missesProbes" | "pageSize" | "asked" | "events">
-    >,
-  ): this {
+  set(changes: Partial<ScriptedFinder>): this {
     return Object.assign(this, changes);
   }
 
-  command(command: FinderCommand): this {
-    this.#inputs.push({ type: "command", command });
+  override command(command: FinderCommand): this {
+    this.#queue({ type: "command", command });
     return this.run(0);
   }
 
@@ -122,7 +103,7 @@ export class ScriptedFinder {
     const exchange = -1 as ExchangeId;
     const unused = { origin: "", epoch: 0, first: 0, last: 0, receiver: "", peers: [] };
     const own = { readsMaps: true, sender: entry(host), joins: "", run: host, departures: [] };
-    this.#inputs.push({ type: "accepted", exchange, from: entry(host).address });
+    this.#queue({ type: "accepted", exchange, from: entry(host).address });
     this.#receive(exchange, encode(INQUIRY, { type: "inquiry", ...unused, ...own, ...more }));
     return this.run(0).#reply!;
   }
@@ -134,34 +115,31 @@ export class ScriptedFinder {
     return this.run(0);
   }
 
-  run(ms: number): this {
-    const end = (this.now + ms) as Instant;
-    while (this.#inputs.length > 0 || this.machine.deadline <= end) {
-      if (this.#inputs.length === 0) this.now = this.machine.deadline;
-      this.#handle(this.#inputs.shift() ?? { type: "timeout" });
-      if (this.machine.deadline <= this.now) throw new Error("a timer is still due");
-    }
-    this.now = end;
-    return this;
+  override addressOf(name: string): Address {
+    return entry(Number(name.slice(1))).address;
   }
 
-  #handle(input: TenantInput<Message, FinderCommand>): void {
-    const effects = new RecordedEffects();
-    this.machine.handle(input, this.now, this.#rng, effects);
-    for (const effect of effects.take()) {
-      if (effect.type === "dial") this.#dialed.set(effect.exchange, hostAt(effect.to));
-      if (effect.type === "write") this.#onWrite(effect.exchange, effect.bytes);
-      if (effect.type === "notify" && "event" in effect.event)
-        this.#onEvent(effect.event as FinderEvent);
+  protected override record(effect: Effect): void {
+    if (effect.type === "dial") this.#dialed.set(effect.exchange, hostAt(effect.to));
+    if (effect.type === "write") this.#onWrite(effect.exchange, effect.bytes);
+    if (effect.type === "notify" && "event" in effect.event)
+      this.#onEvent(effect.event as FinderEvent);
+  }
+
+  #queue(...inputs: TenantInput<Message, FinderCommand>[]): void {
+    for (const input of inputs) {
+      this.react(() => {
+        if (this.input(input).machine.deadline <= this.now) throw new Error("a timer is still due");
+      });
     }
   }
 
   #onEvent({ event }: FinderEvent): void {
-    this.events.push({ ...event, at: this.now });
+    super.record({ type: "notify", event });
     if (event.type === "contacts") {
       this.contacts = event.contacts;
       if (this.view.length === 0) this.view = [hostAt(event.contacts.at(-1)!.address)];
-      this.#inputs.push({ type: "command", command: { type: "review" } });
+      this.#queue({ type: "command", command: { type: "review" } });
     } else if (event.type === "lookUp") {
       const end = Number(event.from ?? 0) + this.pageSize;
       const addresses = this.list
@@ -171,7 +149,7 @@ export class ScriptedFinder {
       const page = addresses
         ? { addresses, next, unresolved: [] }
         : { unresolved: [{ address: "discovery", reason: "down" }] };
-      this.#inputs.push({ type: "command", command: { type: "listed", ...page } });
+      this.#queue({ type: "command", command: { type: "listed", ...page } });
     }
   }
 
@@ -182,9 +160,9 @@ export class ScriptedFinder {
     this.asked.push({ ...INQUIRY.decode(bytes, INQUIRY.prefix.length, bytes.length), host });
     const result = this.behaviour(host);
     if (result === "silent") return void this.#unanswered.push(exchange);
-    if (result === "paused") return void this.#inputs.push({ type: "opened", exchange });
+    if (result === "paused") return this.#queue({ type: "opened", exchange });
     if (typeof result === "string")
-      return void this.#inputs.push({ type: "failed", exchange, reason: result });
+      return this.#queue({ type: "failed", exchange, reason: result });
     this.#answer(exchange, host, result);
   }
 
@@ -205,7 +183,7 @@ export class ScriptedFinder {
   }
 
   #receive(exchange: ExchangeId, bytes: Uint8Array): void {
-    this.#inputs.push({ type: "chunk", exchange, bytes }, { type: "ended", exchange });
+    this.#queue({ type: "chunk", exchange, bytes }, { type: "ended", exchange });
   }
 }
 

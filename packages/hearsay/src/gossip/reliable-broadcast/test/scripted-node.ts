@@ -1,36 +1,23 @@
 /**
- * One `ReliableBroadcast`, for whose peers the test speaks. Each step returns what the node has done.
+ * One `ReliableBroadcast`, for whose peers the test speaks.
  *
  * The node's origin is "self". It starts at the time 0 with the stamp `START`, and has a round of
  * repair at each multiple of two seconds. Messages of repair pass through their codec both ways.
  */
-import { PeerTable } from "../../../core/composition/index.ts";
-import {
-  channelBit,
-  encode,
-  NO_CHANNELS,
-  RecordedEffects,
-  Sfc32,
-} from "../../../core/kernel/index.ts";
-import type {
-  Address,
-  Carrier,
-  Instant,
-  Message,
-  PeerId,
-  StreamFailure,
-  TenantEffect,
-  TenantInput,
-} from "../../../core/kernel/index.ts";
+import type { Effect, Sent } from "../../../core/composition/test/outputs.ts";
+import { entryOf, Scripted } from "../../../core/composition/test/scripted.ts";
+import { channelBit, Sfc32 } from "../../../core/kernel/index.ts";
+import type { Address, Instant, NodeEvent } from "../../../core/kernel/index.ts";
+import type { Delivered, Stamped } from "../../broadcast/publication.ts";
 import { GREATEST_STAMP } from "../../broadcast/publication.ts";
 import { KnownPeers } from "../../peer-finder/index.ts";
 import { FixedFindings } from "../../peer-finder/test/fixed-findings.ts";
 import { resolveRepairConfig } from "../../repair/config.ts";
 import type { RepairConfig } from "../../repair/config.ts";
 import type { EvictionMark } from "../eviction-marks.ts";
+import type { MessagesMissed } from "../losses.ts";
 import type { Ranges } from "../number-ranges.ts";
 import { ReliableBroadcast } from "../reliable-broadcast.ts";
-import type { ReliableCommand } from "../reliable-broadcast.ts";
 import { READS_SUMMARIES } from "../wire.ts";
 import type {
   Fetch,
@@ -41,8 +28,6 @@ import type {
   ReliableMessage,
   SummaryMessage,
 } from "../wire.ts";
-import { Outputs } from "./outputs.ts";
-import type { Output, Sent } from "./outputs.ts";
 import { SilentBroadcaster } from "./silent-broadcaster.ts";
 
 /** A stamp counts ticks of 10 ms. */
@@ -68,10 +53,8 @@ export interface Setup extends Partial<RepairConfig> {
   readonly choose?: (count: number) => number;
 }
 
-export class ScriptedNode {
-  readonly machine: ReliableBroadcast;
+export class ScriptedNode extends Scripted<ReliableBroadcast, NodeEvent, string, ReliableMessage> {
   readonly inner: SilentBroadcaster = new SilentBroadcaster();
-  readonly peers: PeerTable = new PeerTable();
   readonly findings: FixedFindings = new FixedFindings();
   readonly known: KnownPeers;
   readonly repair: RepairConfig;
@@ -79,13 +62,8 @@ export class ScriptedNode {
   receiving: string[] = [];
   view: string[];
   remembered: string[];
-  now = 0;
-  readonly #hosts: string[] = [];
-  readonly #rng: Sfc32;
-  readonly #effects = Object.assign(new RecordedEffects(), {
-    isReceiving: (peer?: PeerId) =>
-      this.receiving.some((name) => peer === undefined || name === this.peers.nameOf(peer)),
-  });
+  protected override channels = channelBit(READS_SUMMARIES);
+  protected override recodes = true;
 
   constructor({
     origin = "self",
@@ -99,23 +77,23 @@ export class ScriptedNode {
     choose = (count) => count - 1,
     ...repair
   }: Setup = {}) {
-    const members = (): PeerId[] => this.view.map((name) => this.idOf(name));
+    super();
+    this.provide({
+      isReceiving: (peer) =>
+        this.receiving.some((name) => peer === undefined || name === this.nameOf(peer)),
+    });
+    const parts = { peers: this.peers, view: this.viewOf(() => this.view) };
     this.view = view;
     this.remembered = remembered;
     this.repair = resolveRepairConfig(repair);
-    this.#rng = Object.assign(new Sfc32(1), { below: choose });
+    this.rng = Object.assign(new Sfc32(1), { below: choose });
     Object.assign(this.findings, {
       isReady: !isJoining || isStandalone,
       isFirst: isStandalone,
       hasSilentSeed: isJoining && !isStandalone,
     });
     this.known = new KnownPeers({
-      peers: this.peers,
-      view: {
-        get members() {
-          return members();
-        },
-      },
+      ...parts,
       remembered: () =>
         this.remembered.map((name) => {
           return { name, address: this.addressOf(name), isSeed: name.startsWith("seed") };
@@ -124,14 +102,8 @@ export class ScriptedNode {
     });
     this.machine = new ReliableBroadcast(this.inner, {
       origin,
-      peers: this.peers,
+      ...parts,
       overlay: hasDatagrams ? undefined : "hyparview",
-      view: {
-        get size() {
-          return members().length;
-        },
-        sample: (count) => members().slice(0, count),
-      },
       known: this.known,
       isStandalone,
       repair: this.repair,
@@ -139,89 +111,67 @@ export class ScriptedNode {
       wallMs: 10 * START,
       now: 0 as Instant,
     });
-    this.handle({ type: "start", channels: NO_CHANNELS });
+    this.start();
     for (const name of linked) this.linkUp(name);
     if (isJoining) return;
     this.seedAnswers(START);
   }
 
+  get eventTypes(): string[] {
+    return this.events.map(({ type }) => type);
+  }
+
+  get delivered(): (Delivered & Stamped)[] {
+    return this.eventsOf("delivered") as never;
+  }
+
+  /** The messages that the inner protocol was given to spread. */
+  get spread(): NodeEvent[] {
+    return this.eventsOf("spread");
+  }
+
+  /** The reported losses, such as "2 of p" or "some of anyone". */
+  get missed(): string[] {
+    const events = this.eventsOf("messagesMissed") as MessagesMissed[];
+    return events.map(({ origin, count }) => `${count ?? "some"} of ${origin || "anyone"}`);
+  }
+
   /** The peer "a#2" is another process at the address of the peer "a". */
-  addressOf(name: string): Address {
-    const [host = ""] = name.split("#");
-    if (!this.#hosts.includes(host)) this.#hosts.push(host);
-    return `10.0.0.${this.#hosts.indexOf(host) + 2}:7946` as Address;
-  }
-
-  idOf(name: string): PeerId {
-    const peer = this.peers.intern(name, this.addressOf(name));
-    this.peers.setChannels(peer, channelBit(READS_SUMMARIES));
-    return peer;
-  }
-
-  handle(input: TenantInput<Message, ReliableCommand>): Outputs {
-    this.machine.handle(input, this.now as Instant, this.#rng, this.#effects);
-    return new Outputs(this.#effects.take().map((effect) => this.#outputOf(effect)));
-  }
-
-  runUntil(end: number): Outputs {
-    const outputs: Output[] = [];
-    while (this.machine.deadline <= end) {
-      this.now = Math.max(this.now, this.machine.deadline);
-      outputs.push(...this.handle({ type: "timeout" }).all);
-      if (this.machine.deadline <= this.now)
-        throw new Error("a timer is still due after its timeout");
-    }
-    this.now = end;
-    return new Outputs(outputs);
+  override addressOf(name: string): Address {
+    return entryOf(name.split("#")[0]!).address;
   }
 
   // What the application does.
 
-  command(command: ReliableCommand): Outputs {
-    return this.handle({ type: "command", command });
-  }
-
-  publish(bytes = 1): Outputs {
+  publish(bytes = 1): this {
     return this.command({ type: "publish", topic: "t", payload: new Uint8Array(bytes) });
   }
 
-  confirm(): Outputs {
+  confirm(): this {
     return this.command({ type: "confirm", isFlush: false });
   }
 
-  flush(): Outputs {
+  flush(): this {
     return this.command({ type: "confirm", isFlush: true });
   }
 
-  close(): Outputs {
+  close(): this {
     return this.command({ type: "close" });
   }
 
   // What the network and the peers do.
 
-  seedAnswers(time: number, askedAt: number = this.now, isReady = true): Outputs {
+  seedAnswers(time: number, askedAt: number = this.now, isReady = true): this {
     return this.command({ type: "seedAnswered", time, askedAt: askedAt as Instant, isReady });
   }
 
-  linkUp(name: string): Outputs {
-    return this.handle({ type: "linkUp", peer: this.idOf(name) });
+  neighbourUp(name: string, overlay = "hyparview"): this {
+    return this.signal("neighbourUp", name, { overlay });
   }
 
-  linkFree(name: string): Outputs {
-    return this.handle({ type: "linkFree", peer: this.idOf(name) });
-  }
-
-  linkDown(name: string, reason: StreamFailure | "closed" = "reset"): Outputs {
-    return this.handle({ type: "linkDown", peer: this.idOf(name), reason });
-  }
-
-  neighbourUp(name: string, overlay = "hyparview"): Outputs {
-    const signal = { type: "neighbourUp", peer: this.idOf(name), overlay } as const;
-    return this.handle({ type: "signal", signal });
-  }
-
-  receive(message: ReliableMessage, from = "a", carrier: Carrier = "link"): Outputs {
-    return this.#arrive(this.#recoded(message), from, carrier);
+  /** Most tests have only the peer "a". */
+  hear(message: ReliableMessage, from = "a", carrier?: "datagram"): this {
+    return this.receive(from, message, carrier);
   }
 
   /** A message arrives through the inner protocol. */
@@ -230,37 +180,35 @@ export class ScriptedNode {
     number = 1,
     stamp: number = START,
     more: Partial<FetchedMessage> = {},
-  ): Outputs {
+  ): this {
     const message = {
       ...messageOf(origin, number, stamp),
       type: "gossip",
       ageMs: undefined,
       ...more,
     };
-    return this.#arrive(message, "a", "link");
+    const sender = { peer: this.peer("a"), from: this.addressOf("a") };
+    return this.input({ type: "message", message: message as never, ...sender, carrier: "link" });
   }
 
-  fetched(messages: FetchedMessage[], ticket = 0, isLast = true, from = "a"): Outputs {
-    return this.receive({ type: "fetched", ticket, isLast, messages }, from);
+  fetched(messages: FetchedMessage[], ticket = 0, isLast = true, from = "a"): this {
+    return this.hear({ type: "fetched", ticket, isLast, messages }, from);
   }
 
-  offer(rows: PublisherRow[], more: Partial<OfferMessage> = {}, from = "a"): Outputs {
+  offer(rows: PublisherRow[], more: Partial<OfferMessage> = {}, from = "a"): this {
     const offer = { ticket: 7, fetches: false, closing: "", unconfirmedSince: 0, rows, ...more };
-    return this.receive({ type: "offer", ...offer }, from);
+    return this.hear({ type: "offer", ...offer }, from);
   }
 
-  fetch(wanted: Fetch["wanted"], more: Partial<Fetch> = {}, from = "a"): Outputs {
+  fetch(wanted: Fetch["wanted"], more: Partial<Fetch> = {}, from = "a"): this {
     const fetch = { ticket: 7, isUrgent: false, isBusy: false, wanted, ...more };
-    return this.receive({ type: "fetch", ...fetch }, from);
+    return this.hear({ type: "fetch", ...fetch }, from);
   }
 
   /** The receiver of an offer answers, by default with a confirmation. Timers that are due then run. */
-  answer({ ticket, to }: Sent<"offer">, more: Partial<Receipt> = {}): Outputs {
-    const { all } = this.receive(
-      { type: "receipt", ticket, isConfirmed: true, hasAll: true, ...more },
-      to,
-    );
-    return new Outputs([...all, ...this.runUntil(this.now).all]);
+  answer({ ticket, to }: Sent<ReliableMessage, "offer">, more: Partial<Receipt> = {}): this {
+    const receipt = { type: "receipt", ticket, isConfirmed: true, hasAll: true, ...more } as const;
+    return this.step(() => this.receive(to, receipt).run(0));
   }
 
   // What a peer can find out about the node.
@@ -274,7 +222,7 @@ export class ScriptedNode {
   rows(cutoff: number = GREATEST_STAMP): readonly PublisherRow[] {
     const ranges = [{ from: 0, to: Number.MAX_SAFE_INTEGER, count: 0, hash: 0 }];
     const question = { type: "compare", ticket: 2, horizon: 0, cutoff, ranges } as const;
-    return this.receive(question, "observer").only("differences").rows;
+    return this.hear(question, "observer").only("differences").rows;
   }
 
   /** The messages of these publishers that the node can still send, such as "p1 p2 q1". */
@@ -283,25 +231,9 @@ export class ScriptedNode {
     return namesOf(this.fetch(wanted, {}, "observer").only("fetched").messages);
   }
 
-  #arrive(message: Message, name: string, carrier: Carrier): Outputs {
-    const [peer, from] = [this.idOf(name), this.addressOf(name)];
-    return this.handle({ type: "message", message, peer, from, carrier });
-  }
-
-  #outputOf(effect: TenantEffect): Output {
+  protected override record(effect: Effect<ReliableMessage>): void {
     if (effect.type === "dial") throw new Error("reliable broadcast opens no exchanges");
-    return {
-      ...effect,
-      ...("message" in effect && { message: this.#recoded(effect.message) }),
-      at: this.now,
-      to: "peer" in effect ? this.peers.nameOf(effect.peer) : "",
-    };
-  }
-
-  #recoded(message: Message): Message {
-    const type = this.machine.wire.messages.find((one) => one.type === message.type)!;
-    const bytes = encode(type, message);
-    return type.decode(bytes, type.prefix.length, bytes.length);
+    super.record(effect);
   }
 }
 

@@ -1,7 +1,6 @@
 import {
   channel,
   channelBit,
-  encode,
   formatAddress,
   invariant,
   NEVER,
@@ -18,6 +17,7 @@ import type {
   TenantEffect,
   TenantInput,
 } from "../../../core/kernel/index.ts";
+import { recoded } from "../../../core/composition/test/scripted.ts";
 import type { MembershipOptions } from "../config.ts";
 import type { MembershipCommand, MembershipEvent, MembershipOutcome } from "../events.ts";
 import { Membership } from "../membership.ts";
@@ -91,13 +91,10 @@ export class Hands {
 
   /** Hands a message over as bytes, from the address of `from`. */
   tell(to: string, from: string, message: MembershipMessage): string[] {
-    const type = MEMBERSHIP_MESSAGES.find((each) => each.type === message.type);
-    invariant(type !== undefined, `${message.type} is no message of membership`);
-    const bytes = encode(type, message);
     const sender = this.node(from).address;
     return this.handle(to, {
       type: "message",
-      message: type.decode(bytes, type.prefix.length, bytes.length),
+      message: recoded(MEMBERSHIP_MESSAGES, message),
       from: sender,
       peer: this.node(to).peers.at(sender),
       carrier: "datagram",

@@ -2,10 +2,12 @@
  * One `PubSub`, for whose directory, sessions and peers the test speaks. Peers are numbers, ten
  * places apart on the ring. The message at position 1 of a stream has the number 101.
  */
-import { NEVER, Sfc32 } from "../../../../core/kernel/index.ts";
-import type { Instant, PeerId, SessionEnd } from "../../../../core/kernel/index.ts";
+import type { Effect } from "../../../../core/composition/test/outputs.ts";
+import { Scripted } from "../../../../core/composition/test/scripted.ts";
+import { NEVER } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
 import { packedSize, packPayload, PubSub } from "../index.ts";
-import type { PublishBatch, PubSubCommand, PubSubConfig, PubSubEvent } from "../index.ts";
+import type { PublishBatch, PubSubConfig, PubSubEvent } from "../index.ts";
 import type { HaveMessage, PubSubMessage, BatchMessage } from "../wire.ts";
 
 export const PUBLISHER = 20;
@@ -29,44 +31,28 @@ export function subscriber(others: number[] = [], config?: Partial<PubSubConfig>
   return new ScriptedPubSub(others, config).subscribe().settle().run(0).clear();
 }
 
-export class ScriptedPubSub {
-  readonly machine: PubSub;
+export class ScriptedPubSub extends Scripted<PubSub, PubSubEvent, number> {
   readonly members = new Set([...MANY, PUBLISHER]);
   readonly forgotten = new Set<number>();
   readonly degraded = new Set<number>();
   readonly zones = new Map<number, string>();
   /** Since when each session has waited for an acknowledgement. */
   readonly unacknowledged = new Map<number, number>();
-  readonly posted: (PubSubMessage & { to: number })[] = [];
-  readonly events: PubSubEvent[] = [];
   readonly directory;
   subscribers: number[];
   transferMs = 0;
   /** Whether bytes keep arriving on every link. */
   isBusy = false;
-  now = 100_000 as Instant;
-  #lines: string[] = [];
   #number = 101;
-  readonly #rng = new Sfc32(1);
-  readonly #effects = {
-    post: (to: number, message: PubSubMessage) => {
-      this.posted.push({ ...message, to });
-      this.#lines.push(`${to}: ${describeMessage(message)}`);
-    },
-    notify: (event: PubSubEvent) => {
-      this.events.push(event);
-      this.#lines.push(describeEvent(event));
-    },
-    drop: (reason: string) => this.#lines.push(`drop ${reason}`),
-    flush: (peer: number) => this.#lines.push(`${peer}: flush`),
-    expect: (peer: number, isEnabled: boolean) => this.#lines.push(`${peer}: expect ${isEnabled}`),
-    signalDirectory: (input: object) => this.#lines.push(Object.values(input).join(" ")),
-    silentSince: (peer: number) => this.unacknowledged.get(peer) ?? NEVER,
-    transferMs: () => this.transferMs,
-    receivedAt: () => (this.isBusy ? this.now : -Infinity),
-  } as never;
 
   constructor(subscribers: number[], config: Partial<PubSubConfig> = {}) {
+    super();
+    this.now = 100_000;
+    this.provide({
+      silentSince: (peer) => (this.unacknowledged.get(peer) ?? NEVER) as Instant,
+      transferMs: () => this.transferMs,
+      receivedAt: () => (this.isBusy ? this.now : -Infinity),
+    });
     this.subscribers = subscribers;
     this.directory = {
       zone: "",
@@ -104,52 +90,14 @@ export class ScriptedPubSub {
 
   /** The id of the stream of the latest batch that was sent. */
   get id(): number {
-    return this.posted.findLast((message) => message.type === "run")!.stream.id;
-  }
-
-  /** Describes the effects since the last call. */
-  take(pattern = /./): string[] {
-    return this.#lines.splice(0).filter((line) => pattern.test(line));
-  }
-
-  clear(): this {
-    this.#lines = [];
-    return this;
+    return this.history.sent("run").at(-1)!.stream.id;
   }
 
   /** Describes the effects of the next `ms`, each after its time. */
   timeline(ms: number, pattern = /./): string[] {
-    const [start, lines] = [this.clear().now, [] as string[]];
-    this.run(ms, () => {
-      lines.push(...this.take(pattern).map((line) => `@${this.now - start} ${line}`));
-    });
-    return lines;
-  }
-
-  run(ms: number, afterTimeout?: () => void): this {
-    const end = this.now + ms;
-    for (let steps = 0; this.machine.deadline <= end; steps++) {
-      if (steps > 1000) throw new Error("a timer is still due");
-      this.now = Math.max(this.now, this.machine.deadline) as Instant;
-      this.handle({ type: "timeout" });
-      afterTimeout?.();
-    }
-    return this.pause(end - this.now);
-  }
-
-  /** Time passes, but no timer fires. */
-  pause(ms: number): this {
-    this.now = (this.now + ms) as Instant;
-    return this;
-  }
-
-  handle(input: object): this {
-    this.machine.handle(input as never, this.now, this.#rng, this.#effects);
-    return this;
-  }
-
-  command(command: PubSubCommand): this {
-    return this.handle({ type: "command", command });
+    const start = this.now;
+    const { effects } = this.run(ms).clear();
+    return effects.flatMap(({ at, line }) => (pattern.test(line) ? `@${at - start} ${line}` : []));
   }
 
   subscribe(isSubscribed = true): this {
@@ -166,61 +114,52 @@ export class ScriptedPubSub {
     return this;
   }
 
-  from(peer: number, message: PubSubMessage): this {
-    return this.handle({ type: "message", peer, message, isPosted: true });
-  }
-
   batch(peer: number, position: number, more: Partial<BatchMessage> = {}): this {
     const { count = 1 } = more;
     const edge = { isTree: true, reach: 0, hops: 2, askAfterMs: 0, ageMs: 0 };
     const batch = { stream: STREAM, position, number: 100 + position, count };
-    return this.from(peer, { type: "run", ...batch, ...edge, payloads: packed(count), ...more });
+    return this.receive(peer, { type: "run", ...batch, ...edge, payloads: packed(count), ...more });
   }
 
   have(peer: number, head: number, more: Partial<HaveMessage> = {}): this {
     const usual = { stream: STREAM, head, number: 100 + head, ageMs: 0, isTree: false, reach: 0 };
-    return this.from(peer, { type: "have", waitMs: 0, ...usual, ...more });
+    return this.receive(peer, { type: "have", waitMs: 0, ...usual, ...more });
   }
 
   gone(peer: number, position: number, ageMs = 0): this {
     const end = { position, number: 100 + position, ageMs };
-    return this.from(peer, { type: "gone", stream: STREAM, ...end });
+    return this.receive(peer, { type: "gone", stream: STREAM, ...end });
   }
 
   graft(peer: number, position: number, id = this.id): this {
-    return this.from(peer, { type: "graftStream", id, position });
+    return this.receive(peer, { type: "graftStream", id, position });
   }
 
   wave(peer: number, head: number, reach = 0): this {
     const end = { stream: STREAM, head, number: 100 + head, ageMs: 0 };
-    return this.from(peer, { type: "streamMulticast", ...end, id: 55, reach });
+    return this.receive(peer, { type: "streamMulticast", ...end, id: 55, reach });
   }
 
   /** The peers acknowledge the latest multicast that each has received. */
   echo(...peers: number[]): this {
     for (const peer of peers) {
-      const multicasts = this.posted.filter((message) => message.type === "streamMulticast");
-      this.from(peer, { type: "streamAck", id: multicasts.findLast(({ to }) => to === peer)!.id });
+      const multicasts = this.history.sent("streamMulticast");
+      this.receive(peer, {
+        type: "streamAck",
+        id: multicasts.findLast(({ to }) => to === peer)!.id,
+      });
     }
     return this;
   }
 
-  session(type: "sessionFull" | "sessionFree" | "flushed", peer: number): this {
-    return this.#session({ type, peer, ticket: 0 });
-  }
-
-  sessionDown(peer: number, reason: SessionEnd): this {
-    return this.#session({ type: "sessionDown", peer, reason, unsent: [] });
-  }
-
-  peerDown(peer: number, reason: "failed" | "left"): this {
+  override down(peer: number, reason: "failed" | "left"): this {
     this.members.delete(peer);
-    return this.handle({ type: "signal", signal: { type: "peerDown", peer, reason } });
+    return super.down(peer, reason);
   }
 
   degrade(peer: number): this {
     this.degraded.add(peer);
-    return this.handle({ type: "signal", signal: { type: "degradedChanged", peer: 0 as PeerId } });
+    return this.signal("degradedChanged", 0);
   }
 
   /** The session to a peer makes no progress from now on. */
@@ -231,33 +170,22 @@ export class ScriptedPubSub {
 
   /** A peer opens or closes the topic. */
   change(peer: number, isOpen: boolean, more: object = {}): this {
-    this.subscribers = [
-      ...this.subscribers.filter((one) => one !== peer),
-      ...(isOpen ? [peer] : []),
-    ];
-    return this.fromDirectory({
-      type: "changed",
-      kind: "topic",
-      peer,
-      names: ["t"],
-      isOpen,
-      ...more,
-    });
+    this.subscribers = this.subscribers.filter((one) => one !== peer).concat(isOpen ? peer : []);
+    const change = { kind: "topic", peer, names: ["t"], isOpen, ...more };
+    return this.fromDirectory({ type: "changed", ...change } as never);
   }
 
   settle(isFirst = false): this {
     return this.fromDirectory({ type: "settled", isFirst });
   }
 
-  fromDirectory(input: object): this {
-    this.machine.handleDirectory(input as never, this.now, this.#rng, this.#effects);
-    return this;
+  protected override describe(effect: Effect<PubSubMessage>, to: number): string {
+    if (effect.type === "expect") return `${to}: expect ${effect.isExpected}`;
+    return effect.type === "flush" ? `${to}: flush` : super.describe(effect, to);
   }
 
-  #session(input: object): this {
-    this.machine.handleSession(input as never, this.now, this.#rng, this.#effects);
-    return this;
-  }
+  protected override describeMessage = describeMessage;
+  protected override describeEvent = describeEvent;
 }
 
 function range(first: number, count: number): string {

@@ -26,7 +26,7 @@ export class MigratingNode extends ScriptedNode {
   }
 
   get isPlainOpen(): boolean {
-    return this.eventsOf("plainWanted").at(-1)?.isOpen === true;
+    return this.history.eventsOf("plainWanted").at(-1)?.isOpen === true;
   }
 
   /** A command for the map, and all that follows at once. */
@@ -40,7 +40,7 @@ export class MigratingNode extends ScriptedNode {
   serve(ms = 0): void {
     const end = this.now + ms;
     for (let i = 0; i < 1000; i++) {
-      this.advance(0);
+      this.run(0);
       for (const { mutation } of this.commands.splice(0)) this.#mutate(mutation);
       if (this.#answer()) continue;
       if (this.now === end) return;

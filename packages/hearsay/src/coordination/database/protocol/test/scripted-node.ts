@@ -1,10 +1,11 @@
 /** The machine of the node "b", whose database, peers and clock a test plays by hand. */
 import { decodeUtf8, encodeUtf8 } from "../../../../core/codec/index.ts";
-import { Sfc32 } from "../../../../core/kernel/index.ts";
-import type { DatabaseRow, Instant, PeerId, RowWrite } from "../../../../core/kernel/index.ts";
+import type { Effect } from "../../../../core/composition/test/outputs.ts";
+import { Scripted } from "../../../../core/composition/test/scripted.ts";
+import type { DatabaseRow, PeerId, RowWrite } from "../../../../core/kernel/index.ts";
 import { DurableProtocol } from "../durable.ts";
-import type { DurableCommand, DurableEvent, Operation, RowStoreCall } from "../events.ts";
-import type { DurableParts, Step } from "../state.ts";
+import type { DurableEvent, Operation, RowStoreCall } from "../events.ts";
+import type { DurableParts } from "../state.ts";
 import type { DurableMessage } from "../wire.ts";
 
 /** The peers "a" and "c". */
@@ -28,14 +29,7 @@ export function storedRow(
   return { map: "m", key, stamp, writer: "other", value: bytes, expiresAt: undefined, ...more };
 }
 
-export class ScriptedNode {
-  readonly machine: DurableProtocol;
-  readonly events: DurableEvent[] = [];
-  readonly posted: DurableMessage[] = [];
-  /** The receiver and the flow of each posted message. */
-  readonly routes: [PeerId, number][] = [];
-  readonly flushes: PeerId[] = [];
-  readonly expected: Map<PeerId, boolean> = new Map();
+export class ScriptedNode extends Scripted<DurableProtocol, DurableEvent, number> {
   /** The names that this node has declared. */
   readonly names: Set<string> = new Set();
   /** Commands for the plain store. */
@@ -44,32 +38,15 @@ export class ScriptedNode {
   readonly declared: Record<string, PeerId[]> = {};
   /** The cluster names of peers, where they differ from that of this node. */
   readonly clusters: Record<string, string> = {};
-  /** Raising it directly simulates a pause of the process. */
-  now = 0;
   isDirectorySettled = true;
+  protected override maxWakeUpsAtOnce = 10_000;
   readonly #calls = new Map<number, RowStoreCall>();
-  readonly #rng = new Sfc32(1);
   #ids = 0;
-  readonly #effects = {
-    notify: (event: DurableEvent) => {
-      if (event.type === "databaseCall") this.#calls.set(event.call, event.request);
-      else if (event.type === "databaseCallEnded") this.#calls.delete(event.call);
-      else this.events.push(event);
-    },
-    post: (peer: PeerId, message: DurableMessage, flow: number) => {
-      this.posted.push(message);
-      this.routes.push([peer, flow]);
-    },
-    signalDirectory: ({ name, isOpen }: { name: string; isOpen: boolean }) =>
-      this.names[isOpen ? "add" : "delete"](name),
-    command: (_: string, command: { mutation: object }) => this.commands.push(command),
-    drop() {},
-    flush: (peer: PeerId) => this.flushes.push(peer),
-    expect: (peer: PeerId, isExpected: boolean) => this.expected.set(peer, isExpected),
-  } as unknown as Step["effects"];
 
   /** Starts with the map "m", which is ready and has these rows, and with the cursor "0". */
   constructor(rows: DatabaseRow[] = [], parts: Partial<DurableParts> = {}) {
+    super();
+    this.provide({ command: (_, command) => this.commands.push(command as never) });
     this.machine = new DurableProtocol({
       name: "b",
       peers: { nameOf: (peer: PeerId) => (peer === PEER_A ? "a" : "c"), has: () => true },
@@ -84,11 +61,15 @@ export class ScriptedNode {
       clusterOf: (member: string) => this.clusters[member] ?? parts.cluster ?? "",
       ...parts,
     } as unknown as DurableParts);
-    this.handle({ type: "start" });
+    this.start();
     this.command({ type: "open", map: "m" });
     this.next("changes").answer([], { cursor: "0" });
     this.open("m");
     this.next("load").answer(rows);
+  }
+
+  get posted() {
+    return this.history.sent();
   }
 
   get databaseMs(): number {
@@ -99,58 +80,32 @@ export class ScriptedNode {
   open(map: string): void {
     this.command({ type: "open", map });
     this.command({ type: "joined", map });
-    this.advance(0);
+    this.run(0);
     this.next("read").answer([storedRow(map, 1, "1", { map: "~migrated" })]);
   }
 
-  handle(input: object): void {
-    this.machine.handle(input as never, this.now as Instant, this.#rng, this.#effects);
-  }
-
-  command(command: DurableCommand): void {
-    this.handle({ type: "command", command });
-  }
-
-  receive(message: DurableMessage, peer: PeerId = PEER_A): void {
-    this.handle({ type: "message", peer, message, isPosted: true });
-  }
-
   gossip(row: DatabaseRow, ageMs = 0): void {
-    this.receive({ type: "rows", map: row.map, nowMs: this.databaseMs - ageMs, rows: [row] });
+    this.receive(PEER_A, {
+      type: "rows",
+      map: row.map,
+      nowMs: this.databaseMs - ageMs,
+      rows: [row],
+    });
   }
 
-  flushed(peer: PeerId, ticket: number): void {
-    this.session({ type: "flushed", peer, ticket });
-  }
-
-  session(input: object): void {
-    this.machine.handleSession(input as never, this.now as Instant, this.#rng, this.#effects);
+  flushed(peer: number, ticket: number): void {
+    this.session("flushed", peer, { ticket });
   }
 
   release(peer: PeerId): void {
-    this.machine.releaseMessages(peer, this.now as Instant, this.#effects);
+    this.invoke((effects) => this.machine.releaseMessages(peer, this.now, effects));
   }
 
   /** A peer opens or closes a name in the directory. */
   declare(peer: PeerId, kind: "durable" | "store", name: string, isOpen = true): void {
     const others = this.declared[`${kind} ${name}`]?.filter((one) => one !== peer) ?? [];
     this.declared[`${kind} ${name}`] = isOpen ? [...others, peer] : others;
-    const input = { type: "changed", peer, kind, names: [name], isOpen };
-    this.machine.handleDirectory(input as never, this.now as Instant, this.#rng, this.#effects);
-  }
-
-  eventsOf<T extends DurableEvent["type"]>(type: T): Extract<DurableEvent, { type: T }>[] {
-    return this.events.filter((event) => event.type === type) as never;
-  }
-
-  advance(ms: number): void {
-    const end = this.now + ms;
-    for (let i = 0; this.machine.deadline <= end; i++) {
-      if (i === 10_000) throw new Error("the deadline does not advance");
-      this.now = Math.max(this.now, this.machine.deadline);
-      this.handle({ type: "timeout" });
-    }
-    this.now = end;
+    this.fromDirectory({ type: "changed", peer, kind, names: [name], isOpen });
   }
 
   /** Returns the id of an operation. */
@@ -162,7 +117,7 @@ export class ScriptedNode {
   }
 
   outcome(id: number): object | undefined {
-    const [event, second] = this.eventsOf("durableSettled").filter((one) => one.id === id);
+    const [event, second] = this.history.eventsOf("durableSettled").filter((one) => one.id === id);
     if (second !== undefined) throw new Error(`the operation ${id} was settled twice`);
     return event?.failure ?? event?.result;
   }
@@ -189,7 +144,7 @@ export class ScriptedNode {
         this.command({ type: "answered", call, answer });
       },
       fail: (mayHaveRun = false) =>
-        this.command({ type: "failed", call, message: "down", mayHaveRun }),
+        void this.command({ type: "failed", call, message: "down", mayHaveRun }),
     } as Call<M>;
   }
 
@@ -205,5 +160,14 @@ export class ScriptedNode {
     const { writes, answer } = this.next("write");
     answer([{ isWritten: false, row }]);
     return writes[0] as RowWrite;
+  }
+  protected override record(effect: Effect<DurableMessage>): void {
+    const event = effect.type === "notify" ? (effect.event as DurableEvent) : undefined;
+    if (event?.type === "databaseCall") this.#calls.set(event.call, event.request);
+    else if (event?.type === "databaseCallEnded") this.#calls.delete(event.call);
+    else super.record(effect);
+    if (effect.type === "signalDirectory" && effect.input.type === "declare") {
+      this.names[effect.input.isOpen ? "add" : "delete"](effect.input.name);
+    }
   }
 }

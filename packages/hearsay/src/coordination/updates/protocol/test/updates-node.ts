@@ -1,7 +1,8 @@
 /** The updates of one map at the node "a". The store is real; a test plays agreement and the clock by hand. */
 import { decodeUtf8 } from "../../../../core/codec/index.ts";
-import { NO_PEER, Sfc32 } from "../../../../core/kernel/index.ts";
-import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
+import { Scripted } from "../../../../core/composition/test/scripted.ts";
+import { NO_PEER } from "../../../../core/kernel/index.ts";
+import type { NodeEvent } from "../../../../core/kernel/index.ts";
 import type {
   CommittedRecords,
   StateEpoch,
@@ -45,9 +46,8 @@ interface Ring {
   };
 }
 
-export class UpdatesNode {
+export class UpdatesNode extends Scripted<UpdatesProtocol, UpdatesEvent> {
   readonly scene: Scene = new Scene();
-  readonly machine: UpdatesProtocol;
   readonly ring: Ring;
   readonly gone: string[] = [];
   /** The publications that agreement has not answered yet. */
@@ -60,26 +60,15 @@ export class UpdatesNode {
   hasLease = true;
   mayAct = true;
   storeIs: "working" | "full" | "silent" = "working";
-  readonly #events: UpdatesEvent[] = [];
   readonly #commands: LowerCommand[] = [];
   readonly #mutating: LowerCommand[] = [];
   #ids = 0;
-  #isDue = false;
-  readonly #effects = {
-    notify: (event: UpdatesEvent) => {
-      this.#isDue ||= event.type === "updatesDue";
-      this.#events.push(event);
-    },
-    command: (_: string, command: LowerCommand) => {
-      this.#commands.push(command);
-      if (command.type === "mutate") this.#mutating.push(command);
-      if (command.type === "record") this.published.push(command);
-      if (command.pullFrom !== undefined) this.store.transfer.pulls.set(command.pullFrom, 0);
-    },
-  } as never;
+  protected override clock = this.scene;
 
   /** A node that has just been elected. */
   constructor(rule = "majority") {
+    super();
+    this.provide({ command: (_, command) => this.#onCommand(command as never) });
     const epoch = rule === "all" ? undefined : ({ id: 7, adopts: "none" } as const);
     this.ring = {
       name: `${GROUP_PREFIX}map`,
@@ -116,7 +105,7 @@ export class UpdatesNode {
   /** A leader whose first commit has proved its leadership. */
   static proven(rule?: string): UpdatesNode {
     const node = new UpdatesNode(rule);
-    node.run({ before: [], turn: "none" });
+    node.perform({ before: [], turn: "none" });
     node.commit();
     return node;
   }
@@ -130,8 +119,15 @@ export class UpdatesNode {
     return this;
   }
 
-  command(command: object): void {
-    this.#handle({ type: "command", command: { store: "map", ...command } });
+  override command(command: object): this {
+    super.command({ store: "map", ...command } as never).#mutate();
+    return this;
+  }
+
+  override timeout(): this {
+    super.timeout().#mutate();
+    this.iterate();
+    return this;
   }
 
   /** Returns the id of a call, by default for the key "k". */
@@ -143,7 +139,7 @@ export class UpdatesNode {
   }
 
   /** A call, and the event-loop iterations that follow it. */
-  run(given: Asked, from?: string): number {
+  perform(given: Asked, from?: string): number {
     const id = this.call(given, from);
     this.iterate();
     return id;
@@ -151,9 +147,8 @@ export class UpdatesNode {
 
   iterate(): void {
     let iterations = 0;
-    while (this.#isDue) {
+    while (this.takeOnly("updatesDue").events.length > 0) {
       if (++iterations > 100) throw new Error("the machine never becomes idle");
-      this.#isDue = false;
       this.command({ type: "resume", time: this.#time });
     }
   }
@@ -164,7 +159,7 @@ export class UpdatesNode {
     this.iterate();
   }
 
-  receive(committed: Partial<CommittedRecords>): void {
+  learn(committed: Partial<CommittedRecords>): void {
     const checkpoints = { base: "", next: "" };
     this.tell("recordsChanged", { records: [], checkpoints, isWhole: false, ...committed });
   }
@@ -174,31 +169,16 @@ export class UpdatesNode {
     const { id, records, epoch } = this.published.shift() as LowerCommand;
     if (isCommitted) {
       if (epoch !== undefined) this.ring.replicated.epoch = epoch;
-      this.receive({ records });
+      this.learn({ records });
     }
     this.tell("recorded", { id, isCommitted });
     return records;
   }
 
-  advance(ms: number): void {
-    const end = this.scene.now + ms;
-    for (let i = 0; this.machine.deadline <= end; i++) {
-      if (i === 1000) throw new Error("the deadline does not advance");
-      this.scene.now = Math.max(this.scene.now, this.machine.deadline);
-      this.#handle({ type: "timeout" });
-      this.iterate();
-    }
-    this.scene.now = end;
-  }
-
   outcome(id: number): unknown {
-    const [event, second] = this.events("updateSettled").filter((one) => one.id === id);
+    const [event, second] = this.history.eventsOf("updateSettled").filter((one) => one.id === id);
     if (second !== undefined) throw new Error(`the call ${id} was answered twice`);
     return event?.refusal ?? event?.error ?? event?.answer;
-  }
-
-  events<T extends UpdatesEvent["type"]>(type: T): Extract<UpdatesEvent, { type: T }>[] {
-    return this.#events.filter((event) => event.type === type) as never;
   }
 
   commands(type: string): LowerCommand[] {
@@ -210,14 +190,16 @@ export class UpdatesNode {
     return value && decodeUtf8(value);
   }
 
-  #handle(input: object): void {
-    this.machine.handle(input as never, this.scene.now as Instant, new Sfc32(1), this.#effects);
-    this.#mutate();
+  #onCommand(command: LowerCommand): void {
+    this.#commands.push(command);
+    if (command.type === "mutate") this.#mutating.push(command);
+    if (command.type === "record") this.published.push(command);
+    if (command.pullFrom !== undefined) this.store.transfer.pulls.set(command.pullFrom, 0);
   }
 
   #deliver<E extends NodeEvent>(event: E): void {
     if (this.machine.interestIn(event) !== undefined)
-      this.machine.handleEvent(event, this.scene.now as Instant, this.#effects);
+      this.invoke((effects) => this.machine.handleEvent(event, this.now, effects));
     this.#mutate();
   }
 

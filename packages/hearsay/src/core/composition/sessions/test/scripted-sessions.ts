@@ -3,13 +3,14 @@
  * the machine does as lines of text, such as `dial b` or `ping 0 to b via r1`.
  */
 import { NEVER, parseAddress, parseChannels } from "../../../kernel/index.ts";
-import type { Instant, InternalSignal, NodeEvent, PeerId } from "../../../kernel/index.ts";
+import type { InternalSignal, NodeEvent, PeerId } from "../../../kernel/index.ts";
 import type { SessionInput, StreamFailure, Tenant } from "../../../kernel/index.ts";
 import { HEADER_BYTES } from "../../frames.ts";
 import type { Inbox } from "../../inbox.ts";
 import type { Links } from "../../links.ts";
 import type { NodeCall } from "../../node-call.ts";
 import { PeerTable } from "../../peer-table.ts";
+import { Script } from "../../test/script.ts";
 import { Sessions } from "../sessions.ts";
 import * as wire from "../wire.ts";
 import type { Header, Piece } from "../wire.ts";
@@ -68,15 +69,13 @@ function textOf(bytes: Uint8Array): string {
   return bytes.length > 20 ? `${bytes.length} bytes` : new TextDecoder().decode(bytes);
 }
 
-export class ScriptedSessions {
-  readonly machine: Sessions;
+export class ScriptedSessions extends Script<Sessions> {
   readonly peers = new CountingPeers();
   readonly frames: (Header & { isPaced: boolean; isAnswer: boolean })[] = [];
   /** The tenant of each posted message, as reported to the node. */
   readonly posters: number[] = [];
   /** What a tenant does while it handles `sessionDown`. */
   onSessionDown: (() => void) | undefined;
-  now = 0 as Instant;
   roundTripMs = 0;
   /** Whether random draws give their highest result. Otherwise they give their lowest. */
   drawsHigh = false;
@@ -84,28 +83,28 @@ export class ScriptedSessions {
   hasSlowLinks = false;
   readonly #links = new Map<PeerId, ScriptedLink>();
   readonly #ids = new Map<string, PeerId>();
-  #log: { readonly at: number; readonly line: string }[] = [];
   #sessionIds = 0;
 
   constructor(options: Options = {}) {
+    super();
     const { maxDialed, maxLinks = 10_000, maxFrameBytes = 1 << 20, usesSessions = true } = options;
     const uses = [{ fullBytes: FULL_BYTES }, { fullBytes: 1 << 26, maxLinks: maxDialed }];
     const tenants = uses.map((sessions) => ({ wire: usesSessions ? { sessions } : {} }));
     const inbox = {
       posted: (peer: PeerId, bytes: Uint8Array) => {
-        this.#record(`received ${textOf(bytes)} from ${this.peers.nameOf(peer)}`);
+        this.note(`received ${textOf(bytes)} from ${this.peers.nameOf(peer)}`);
         return { fullBytes: 1, acksLate: textOf(bytes) === "late" };
       },
     };
     const call = {
       rng: { below: (n: number) => (n > 1e9 ? this.#sessionIds++ : this.drawsHigh ? n - 1 : 0) },
-      host: { notify: (event: NodeEvent) => this.#record(Object.values(event).join(" ")) },
-      drop: (reason: string) => this.#record(`drop ${reason}`),
+      host: { notify: (event: NodeEvent) => this.note(Object.values(event).join(" ")) },
+      drop: (reason: string) => this.note(`drop ${reason}`),
       batch: (work: () => void) => work(),
       posted: (tenant: number) => void this.posters.push(tenant),
       deliverSession: (tenant: number, { type, peer, ...more }: SessionInput) => {
         const words = [type, this.peers.nameOf(peer), ...Object.values(more).flat()];
-        this.#record(`${words.join(" ")}${tenant === 0 ? "" : " for 1"}`);
+        this.note(`${words.join(" ")}${tenant === 0 ? "" : " for 1"}`);
         if (type === "sessionDown") this.onSessionDown?.();
       },
     };
@@ -140,25 +139,16 @@ export class ScriptedSessions {
     return ping === undefined ? 0 : wire.readHeader(ping).from;
   }
 
-  /** What the machine has done since the last call. */
-  take(): string[] {
-    return this.#log.splice(0).map(({ line }) => line);
-  }
-
-  clear(): this {
-    this.#log = [];
-    return this;
-  }
-
-  timesOf(line: string): number[] {
-    return this.#log.filter((entry) => entry.line === line).map(({ at }) => at);
-  }
-
   /** Calls the machine as one input of the node. */
   call(work: (machine: Sessions) => void): this {
-    work(this.machine);
-    this.machine.settle(false);
-    return this;
+    return this.step(() => {
+      work(this.machine);
+      this.machine.settle(false);
+    });
+  }
+
+  timeout(): this {
+    return this.call((machine) => machine.timeout());
   }
 
   signal(type: InternalSignal["type"], name: string, more = {}): this {
@@ -236,21 +226,9 @@ export class ScriptedSessions {
     return this.up(name).from(name, "pong").ack(1, name).clear();
   }
 
-  run(ms: number): this {
-    const end = (this.now + ms) as Instant;
-    while (this.machine.deadline <= end) {
-      this.now = Math.max(this.now, this.machine.deadline) as Instant;
-      this.call((machine) => machine.timeout());
-      if (this.machine.deadline <= this.now) throw new Error("a timer is still due");
-    }
-    this.now = end;
-    return this;
-  }
-
   #scriptedLinks(maxLinks: number): Links {
     const links = this.#links;
-    const record = (verb: string, peer: PeerId) =>
-      this.#record(`${verb} ${this.peers.nameOf(peer)}`);
+    const record = (verb: string, peer: PeerId) => this.note(`${verb} ${this.peers.nameOf(peer)}`);
     const close = (peer: PeerId) => {
       record("close", peer);
       this.#end(peer, "closed");
@@ -306,7 +284,7 @@ export class ScriptedSessions {
   #onFrame(link: string, bytes: Uint8Array, isPaced: boolean, isAnswer: boolean): void {
     const envelope = bytes[0] === wire.RELAY_FRAME ? wire.readRelayed(bytes) : undefined;
     if (envelope !== undefined && envelope.kind !== wire.FORWARD) {
-      return this.#record(`${RELAY_KINDS[envelope.kind]} ${envelope.name} to ${link}`);
+      return this.note(`${RELAY_KINDS[envelope.kind]} ${envelope.name} to ${link}`);
     }
     const frame = envelope?.frame ?? bytes;
     const header = wire.readHeader(frame);
@@ -316,11 +294,7 @@ export class ScriptedSessions {
     else if (header.kind === wire.DATA) words = `ack ${header.received}`;
     else if (header.kind < wire.DATA) words += ` ${header.count}`;
     this.frames.push({ ...header, isPaced, isAnswer });
-    this.#record(`${words} to ${envelope ? `${envelope.name} via ` : ""}${link}`);
-  }
-
-  #record(line: string): void {
-    this.#log.push({ at: this.now, line });
+    this.note(`${words} to ${envelope ? `${envelope.name} via ` : ""}${link}`);
   }
 }
 

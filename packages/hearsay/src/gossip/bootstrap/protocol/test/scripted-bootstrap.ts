@@ -2,7 +2,7 @@
  * One `Bootstrap`, for whose provider and peers the test speaks. Hosts are numbers, and the node is
  * host 0. Lookups and joins end at once, unless they hang.
  */
-import { Sfc32 } from "../../../../core/kernel/index.ts";
+import { Script } from "../../../../core/composition/test/script.ts";
 import type { Address, InstanceListing, Instant } from "../../../../core/kernel/index.ts";
 import { Bootstrap } from "../bootstrap.ts";
 import type { BootstrapEffects, BootstrapInput, BootstrapOptions } from "../bootstrap.ts";
@@ -12,7 +12,7 @@ import type { AwaitedSuccessors } from "../successor-search.ts";
 /** `ready` and `forming` become members. `answers` adds no member: the address is a second one. */
 export type Behaviour = "ready" | "forming" | "answers" | "hangs" | JoinFailureKind;
 type List = readonly number[] | "fails" | "hangs";
-type Script = Pick<ScriptedBootstrap, "list" | "overdue" | "isWhole" | "behaviour" | "members">;
+type Provider = Pick<ScriptedBootstrap, "list" | "overdue" | "isWhole" | "behaviour" | "members">;
 type Options = Partial<Pick<BootstrapOptions, "isRegistry" | "isExact" | "aloneAfterMs">>;
 
 /** A process is older than its node, so the machine must not count from 0. */
@@ -31,7 +31,7 @@ export function member(host: number, state: "ready" | "forming" = "ready"): Know
 }
 
 /** All recorded times count from the start. */
-export class ScriptedBootstrap {
+export class ScriptedBootstrap extends Script<Bootstrap> {
   list: List = [0];
   overdue: readonly number[] = [];
   isWhole = true;
@@ -49,14 +49,13 @@ export class ScriptedBootstrap {
     contacted: [],
     unknown: [],
   };
-  readonly #machine: Bootstrap;
-  readonly #rng = new Sfc32(1);
-  readonly #steps: (() => void)[] = [() => this.#handle({ type: "start" })];
-  #elapsed = 0;
 
-  constructor(script: Partial<Script> = {}, options: Options = {}) {
+  constructor(script: Partial<Provider> = {}, options: Options = {}) {
+    super();
+    this.now = STARTED_AT;
+    this.react(() => this.#handle({ type: "start" }));
     const usual = { self: addressOf(0), isRegistry: false, aloneAfterMs: 30_000 };
-    this.#machine = new Bootstrap({ ...usual, ...options, members: () => this.members });
+    this.machine = new Bootstrap({ ...usual, ...options, members: () => this.members });
     this.set(script);
   }
 
@@ -69,13 +68,12 @@ export class ScriptedBootstrap {
     return this.joins.filter((join) => join.host === host).map(({ at }) => at);
   }
 
-  set(changes: Partial<Script>): this {
+  set(changes: Partial<Provider>): this {
     return Object.assign(this, changes);
   }
 
   input(input: BootstrapInput): this {
-    this.#steps.push(() => this.#handle(input));
-    return this.until(this.#elapsed);
+    return this.#then(() => this.#handle(input));
   }
 
   close(departed: readonly number[] = []): this {
@@ -84,38 +82,34 @@ export class ScriptedBootstrap {
 
   /** Ends a lookup that hangs, and lets later lookups end in the same way. */
   endLookup(list: List): this {
-    this.set({ list }).#steps.push(() => this.#answerLookup());
-    return this.until(this.#elapsed);
+    return this.set({ list }).#then(() => this.#answerLookup());
   }
 
   /** Ends a join that hangs. */
   endJoin(host: number, behaviour: Behaviour): this {
-    this.#steps.push(() => this.#answerJoin(host, behaviour));
-    return this.until(this.#elapsed);
+    return this.#then(() => this.#answerJoin(host, behaviour));
   }
 
   /** Runs until this time after the start. */
   until(ms: number): this {
-    while (this.#steps.length > 0 || this.#machine.deadline <= STARTED_AT + ms) {
-      const step = this.#steps.shift();
-      if (step !== undefined) {
-        step();
-        continue;
-      }
-      this.#elapsed = this.#machine.deadline - STARTED_AT;
-      this.#handle({ type: "timeout" });
-      if (this.#machine.deadline <= this.#now) throw new Error("a timer is still due");
-    }
-    this.#elapsed = ms;
-    return this;
+    return this.runUntil(STARTED_AT + ms);
   }
 
-  get #now(): Instant {
-    return (STARTED_AT + this.#elapsed) as Instant;
+  timeout(): void {
+    this.#handle({ type: "timeout" });
+  }
+
+  get #elapsed(): number {
+    return this.now - STARTED_AT;
+  }
+
+  #then(reaction: () => void): this {
+    this.react(reaction);
+    return this.run(0);
   }
 
   #handle(input: BootstrapInput): void {
-    this.#machine.handle(input, this.#now, this.#rng, this.#effects);
+    this.machine.handle(input, this.now, this.rng, this.#effects);
   }
 
   #answerLookup(): void {
@@ -141,12 +135,12 @@ export class ScriptedBootstrap {
   readonly #effects: BootstrapEffects = {
     ask: (ttlMs) => {
       this.asks.push({ at: this.#elapsed, ttlMs });
-      this.#steps.push(() => this.#answerLookup());
+      this.react(() => this.#answerLookup());
     },
     join: (address) => {
       const host = hostAt(address);
       this.joins.push({ at: this.#elapsed, host });
-      this.#steps.push(() => this.#answerJoin(host, this.behaviour(host)));
+      this.react(() => this.#answerJoin(host, this.behaviour(host)));
     },
     listed: ({ askedAt, asOf, ...rest }) => {
       const sinceStart = (at: Instant): Instant => (at - STARTED_AT) as Instant;
