@@ -31,7 +31,7 @@ export async function startAgent(project, name, options = [], cwd = project.fold
   const args = [commandOf(project), "agent", ...own, ...options];
   const child = spawn(process.execPath, args, {
     cwd,
-    // An upgrade step: an encrypted agent needs a token or this variable, which 0.8 ignores.
+    // An encrypted agent needs a token or this variable.
     env: { ...process.env, HEARSAY_HTTP_OPEN: "true" },
     stdio: ["ignore", "pipe", "pipe"],
   });

@@ -89,9 +89,6 @@ async function replaceAll(story, { old, today }) {
  */
 async function flow(story) {
   await story.all(async ({ name, call }) => {
-    // Send a request to every member first, because a node of 0.8 can lose its first request to a
-    // leaving member (docs/protocols/requests.md#closing).
-    await story.all((other) => call("requestTo", other.name, "echo"));
     const { done: before } = await call("traffic");
     const stalled = async () => {
       const { done, failures } = await call("traffic");

@@ -154,7 +154,7 @@ const OPTIONS: NodeOptions = {
   } as object,
   messaging: { datagramBytes: 1000 },
   composition: { packetBytes: 1400, queue: { maxMessages: 4096, maxBytes: 1 << 20 } },
-  topics: { overlay: "hyparview", order: "sender" },
+  topics: { overlay: "hyparview" },
   applicationVersions: { least: 2, most: 5, current: 5 },
   encryption: { keys: ["EREREREREREREREREREREQ=="], verifyIncoming: true },
   label: "orders",

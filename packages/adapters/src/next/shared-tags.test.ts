@@ -149,7 +149,7 @@ async function openWith(database: VirtualDatabase, cluster: VirtualCluster, name
 test("with a database, revalidations survive a crash of all instances", async () => {
   await inVirtualTime(async (cluster) => {
     const database = new VirtualDatabase(cluster);
-    // Like an instance of 0.8, this node keeps the tags in memory although it has the database.
+    // This node keeps the tags in memory although it has the database.
     const plain = (await cluster.launch({ name: "old", database })).map("next tags");
     const key = createHash("sha256").update("expired before").digest("base64url");
     await plain.set(key, { id: "1", tag: "before" });
@@ -183,7 +183,7 @@ test("a revalidation in a database outage rejects, and reaches the others afterw
   });
 });
 
-test("the entries of the map have the format that instances of 0.8 read", async () => {
+test("the entries of the map have the format that the previous release reads", async () => {
   await inVirtualTime(async (cluster) => {
     const one = await open(cluster, "one");
     const old = await cluster.launch({ name: "old", seeds: ["one"] });

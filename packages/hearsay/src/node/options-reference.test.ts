@@ -107,7 +107,6 @@ const GROUPS: readonly Group[] = [
   {
     title: "topics",
     from: [["cluster/topics/api/delivery-options.ts", "TopicsOptions"]],
-    without: ["order"],
   },
   {
     title: "topics: plumtree",

@@ -46,7 +46,7 @@ interface HelloRecord {
   readonly ip: Uint8Array;
   readonly port: number;
   readonly channels: string;
-  /** Always sent as true, because 0.8 refuses the link otherwise. Ignored when read. */
+  /** Never read. It keeps the later fields at their positions. */
   readonly hasSessions: boolean;
   readonly opening: Uint8Array | undefined;
   readonly identity: ProcessIdentity | undefined;

@@ -24,14 +24,10 @@ import {
 } from "../kernel/index.ts";
 import { joinChannels, NO_PEER, restoreState, saveState, STREAMS_ONLY } from "../kernel/index.ts";
 import {
-  HAS_DIRECTORY,
   HAS_HANDSHAKE,
-  includesChannels,
-  OMITS_DIRECTORY,
-  registeredChannel,
 } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, PeerId, Rng, Saved, Tenant } from "../kernel/index.ts";
-import type { Channel, TenantInput } from "../kernel/index.ts";
+import type { TenantInput } from "../kernel/index.ts";
 import { BoundEffects } from "./bound-effects.ts";
 import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
@@ -433,12 +429,8 @@ function advertisedChannels(
   streamsOnly: boolean,
   hasHandshake: boolean,
 ): ChannelSet {
-  const has = (letter: Channel): boolean => includesChannels(ofTenants, channelBit(letter));
   let channels = ofTenants;
   if (streamsOnly) channels = joinChannels(channels, channelBit(STREAMS_ONLY));
   if (hasHandshake) channels = joinChannels(channels, channelBit(HAS_HANDSHAKE));
-  if (has(registeredChannel("messaging")) && !has(HAS_DIRECTORY)) {
-    channels = joinChannels(channels, channelBit(OMITS_DIRECTORY));
-  }
   return channels;
 }

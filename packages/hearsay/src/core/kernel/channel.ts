@@ -12,7 +12,7 @@ const FIRST = 0x61;
 const COUNT = 26;
 /**
  * All lower-case letters are taken, so further capabilities use `A` to `E`. These five extra bits
- * fill a 31-bit integer.
+ * fill a 31-bit integer. `C` means nothing, but some nodes of 0.9 advertise it.
  */
 const FIRST_CAPITAL = 0x41;
 const CAPITALS = 5;
@@ -22,12 +22,6 @@ export const HAS_DIRECTORY = "A" as Channel;
 
 /** Set by a node with discovery until it has found its cluster. */
 export const IS_FORMING = "B" as Channel;
-
-/**
- * Advertised by a node that has messaging but no directory, because 0.8 refuses such a node
- * otherwise. Other nodes omit the letter, because it uses one byte of the space for tags.
- */
-export const OMITS_DIRECTORY = "C" as Channel;
 
 /** Set by a node with the option `database`. */
 export const HAS_DATABASE = "D" as Channel;

@@ -18,7 +18,7 @@ import type { Flow } from "./wire.ts";
 
 /**
  * The bytes that may wait for the operating system to accept them: a quarter of the link backlog at
- * which publishers have to wait. Version 0.8 acknowledges no marks, and is paced only by this limit.
+ * which publishers have to wait. Only this limit paces a link until the neighbour has reported.
  */
 const MAX_UNWRITTEN_BYTES = 64 << 10;
 /**
@@ -49,7 +49,7 @@ export class PacedLink {
   private unwrittenBytes = 0;
   /** For each map, the value of `meter.sentBytes` once its latest rows have been sent. */
   private readonly ends = new Map<string, number>();
-  /** The neighbour's latest report. A neighbour of version 0.8 sends none. */
+  /** The neighbour's latest report. The first report comes with its first status message. */
   private theirs: Flow | undefined = undefined;
   private hasReportedSlow = false;
   private greetedAt = -Infinity;
@@ -84,7 +84,7 @@ export class PacedLink {
     return this.meter.shortestMs;
   }
 
-  /** Whether the neighbour reports on the link. */
+  /** Whether the neighbour has reported on the link. */
   get isMetered(): boolean {
     return this.theirs !== undefined;
   }

@@ -76,7 +76,7 @@ export interface Clocks {
   readonly others: readonly RelayedClock[];
 }
 
-/** The sender's end of the link (paced-link.ts). Version 0.8 ignores it, and sends none. */
+/** The sender's end of the link (paced-link.ts). */
 export interface Flow {
   /** The number of the sender's latest mark. The receiver acknowledges a new number at once. */
   readonly mark: number;

@@ -4,8 +4,8 @@
  *     [origin, epoch, first, last, reads maps, sender, joins, run, departures, receiver, peers] ──▶
  *             ◀── [name, address, overlay, has all, time, maps, phase, run, departures]
  *
- * The first five fields and `has all` are never read. They are sent because version 0.8 expects
- * them, and refuses a sender without `reads maps` or with the time 0.
+ * The first five fields and `has all` are never read. They keep the later fields at their
+ * positions.
  * @module
  */
 import {

@@ -3,7 +3,6 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PeerTable } from "../../core/composition/index.ts";
 import {
-  channelBit,
   DecodeError,
   encode,
   RecordedEffects,
@@ -16,14 +15,13 @@ import { resolveRepairConfig } from "../repair/config.ts";
 import { KnownPeers } from "../peer-finder/index.ts";
 import { FixedFindings } from "../peer-finder/test/fixed-findings.ts";
 import { ReliableBroadcast } from "./reliable-broadcast.ts";
-import { MAX_NUMBER_RANGES, READS_SUMMARIES } from "./wire.ts";
+import { MAX_NUMBER_RANGES } from "./wire.ts";
 
 const ADDRESS = "10.0.0.2:7946" as Address;
 
 function node(maxOrigins = 4) {
   const peers = new PeerTable();
   const peer = peers.intern("peer", ADDRESS);
-  peers.setChannels(peer, channelBit(READS_SUMMARIES));
   const machine = new ReliableBroadcast(new Plumtree({ name: "self", epoch: 1 }), {
     origin: "self",
     peers,

@@ -72,7 +72,7 @@ import { PROCESS_EPOCH } from "./publisher-record.ts";
 import type { PublisherRecord } from "./publisher-record.ts";
 import { SummaryExchange } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
-import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
+import { reliableMessages } from "./wire.ts";
 import type { ReliableMessage, SummaryMessage } from "./wire.ts";
 
 export interface ReliableBroadcastOptions extends HandOverOptions {
@@ -174,7 +174,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.name = inner.name;
     this.wire = wiring({
       channel,
-      capabilities: [...capabilities, READS_SUMMARIES],
+      capabilities,
       messages: [...messages, ...own],
     });
     this.log = new MessageLog({ origin, epoch: PROCESS_EPOCH }, repair, now);

@@ -16,8 +16,8 @@ interface Upload extends Omit<Fetch, "wanted"> {
 }
 
 /**
- * The number of pages written to a link before waiting for it to drain, if the peer sends no acks:
- * it has version 0.8, or spreads rumors.
+ * The number of pages written to a link before waiting for it to drain, if the peer spreads
+ * rumors, and therefore sends no acks.
  */
 const UNPACED_PAGES = 4;
 

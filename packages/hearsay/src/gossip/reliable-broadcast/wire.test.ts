@@ -8,7 +8,6 @@ import { agedNode, messageOf, rowOf, ScriptedNode, summaryOf, upTo } from "./tes
 import {
   mergedRows,
   Page,
-  READS_SUMMARIES,
   reliableMessages,
   rowOf as limitedRow,
 } from "./wire.ts";
@@ -54,10 +53,6 @@ test("the fingerprints and the order of publishers are fixed, because peers comp
   expect([summary.recent.hash, summary.old?.hash, ranges[0]?.from]).toEqual([
     238285612227683, 23652112893453, 409681956,
   ]);
-});
-
-test("a node advertises that it reads summaries", () => {
-  expect(new ScriptedNode().machine.wire.capabilities).toContain(READS_SUMMARIES);
 });
 
 test("tallies wrap around within the range of the wire", () => {

@@ -28,7 +28,7 @@ import {
   uint32,
 } from "../../core/codec/index.ts";
 import type { Field } from "../../core/codec/index.ts";
-import { DecodeError, MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
+import { DecodeError, MAX_NAME_BYTES } from "../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../core/kernel/index.ts";
 import {
   GREATEST_STAMP,
@@ -46,12 +46,6 @@ import type { Ranges } from "./number-ranges.ts";
 import type { PublisherId } from "./publisher-record.ts";
 import { HASHES } from "./tally.ts";
 import type { Tally } from "./tally.ts";
-
-/**
- * A node of version 0.8 refuses the link of a gossip node that does not advertise this capability.
- * The letter is shared with `MapRelay`, which does not run on every node.
- */
-export const READS_SUMMARIES: Channel = /* @__PURE__ */ registeredChannel("addressed");
 
 /**
  * The number of ranges of one publisher's sequence numbers that a gossip node tracks. If there are
@@ -82,9 +76,9 @@ export interface SummaryMessage extends LogSummary {
   readonly lostUntil: number;
   /** Whether the sender has compared the receiver's summary with its own, and needs no answer. */
   readonly isFinal: boolean;
-  /** Whether the sender answers Plumtree's checkpoints. Version 0.8 would close the link instead. */
+  /** Whether the sender answers Plumtree's checkpoints. */
   readonly isPaced?: boolean | undefined;
-  /** The messages whose stamps lag behind `time`. Version 0.8 neither sends nor reads them. */
+  /** The messages whose stamps lag behind `time`. */
   readonly lags?: ClockLags | undefined;
 }
 

@@ -43,7 +43,6 @@ export {
   decodeTags,
   drainStateIn,
   encodeTags,
-  hasUndeclaredRings,
   MAX_CLUSTER_BYTES,
 } from "./tags.ts";
 export type { DegradedReason, Tags } from "./tags.ts";

@@ -48,10 +48,7 @@ export type DrainState = "serving" | "draining";
  */
 export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
 
-/**
- * Follows the drain letter, and says that the member declares its rings in the directory. Members
- * of 0.8 lack this letter.
- */
+/** Follows the drain letter. A node of 0.9 gives keys of every ring to a member without it. */
 export const DECLARES_RINGS_LETTER = "J";
 
 /**
@@ -139,12 +136,6 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
   if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
   return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
-}
-
-/** Whether a member can have rings that it does not declare, which is true only of 0.8. */
-export function hasUndeclaredRings(meta: Uint8Array): boolean {
-  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
-  return !letters.includes(DECLARES_RINGS_LETTER) && drainStateIn(meta) !== undefined;
 }
 
 /**

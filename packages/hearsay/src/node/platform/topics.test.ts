@@ -210,8 +210,8 @@ describe("a delivery", () => {
     await vi.waitFor(() => expect(sizes).toEqual([1000, 1000]));
   });
 
-  test("in order of the sender delivers what was published first, first", async () => {
-    const made = await cluster(4, "t", { topics: { order: "sender" } });
+  test("by the tree delivers the messages of a publisher in order", async () => {
+    const made = await cluster(4, "t");
     const received: number[] = [];
     made[3]!.topic<number>("t").subscribe(({ value }) => received.push(value));
     const topic = made[0]!.topic<number>("t");
@@ -234,7 +234,6 @@ describe("a delivery", () => {
   test("that nobody knows is refused by name", () => {
     const node = make("odd");
     expect(() => node.topic("t", { delivery: "pigeon" as never })).toThrow(/tree, flood, rumor/);
-    expect(() => make("o", { topics: { order: "total" as never } })).toThrow(/topics.order/);
   });
 });
 

@@ -263,7 +263,7 @@ export const REQUESTS_MESSAGES: readonly MessageType<RequestsMessage>[] = [
 
 /**
  * Precedes the first request in a session. The greeting is a request for a name that no handler can
- * have, so that version 0.8 also replies, and counts the sender as a partner.
+ * have, so the receiver replies as to any request, and counts the sender as a partner.
  */
 export const GREETING: RequestMessage = {
   type: "request",

@@ -40,11 +40,6 @@ export interface TopicsOptions {
   /** Options of `delivery: "tree"`. Only `announceEveryMs` and `graftAfterMs` have an effect. */
   readonly plumtree?: Partial<PlumtreeConfig>;
   /**
-   * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
-   * arrive in order. @default "none"
-   */
-  readonly order?: "none" | "sender";
-  /**
    * Limits of the log from which missed messages are retransmitted. Only `maxCount` and `maxBytes`
    * have an effect, and `maxCount` defaults to 16,384.
    */
@@ -69,7 +64,6 @@ export const TOPICS_OPTIONS: OptionTable<TopicsOptions> = optionTable<TopicsOpti
     randomLinks: nested(),
     hyparview: nested(),
     plumtree: nested(),
-    order: option.oneOf(["none", "sender"], "none"),
     repair: nested(),
     rumor: nested(),
     mail: nested(),
@@ -93,7 +87,7 @@ export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
 export const SWAPPING: Partial<HyParViewConfig> = { swapMs: MINUTE_MS };
 
 /** The validated options of each protocol. */
-export type DeliveryConfigs = Required<Omit<TopicsOptions, "order" | "plumtree" | "repair">> & {
+export type DeliveryConfigs = Required<Omit<TopicsOptions, "plumtree" | "repair">> & {
   readonly pubSub: PubSubConfig;
 };
 

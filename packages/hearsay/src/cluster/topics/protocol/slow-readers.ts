@@ -3,7 +3,7 @@
  * each publisher from which messages arrive, so the number of relays does not matter.
  *
  * The message is a lease that the subscriber renews, so a paused subscriber cannot block a
- * publisher for long. Version 0.8 drops the message.
+ * publisher for long.
  * @module
  */
 import { CONVERGENCE_MS, earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";

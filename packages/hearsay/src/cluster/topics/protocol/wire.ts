@@ -75,9 +75,9 @@ export interface BatchMessage extends Edge, Traced {
   readonly hops: number;
   readonly askAfterMs: number;
   readonly payloads: Uint8Array | undefined;
-  /** Whether the publisher has the pace `fastest`. Version 0.8 skips the field. */
+  /** Whether the publisher has the pace `fastest`. */
   readonly isUnpaced?: boolean | undefined;
-  /** Whether a subscriber may decline the batch. Version 0.8 skips the field. */
+  /** Whether a subscriber may decline the batch. */
   readonly isHeld?: boolean | undefined;
 }
 
@@ -132,7 +132,7 @@ interface PruneMessage {
 
 /** The position that a multicast asks the subscribers to confirm. */
 export interface StreamGoal extends StreamEnd {
-  /** Whether the publisher is shutting down. Version 0.8 skips the field. */
+  /** Whether the publisher is shutting down. */
   readonly isFinal?: boolean | undefined;
 }
 

@@ -35,7 +35,7 @@ class Harness extends Scripted<AgreementProtocol, AgreementEvent, number> {
 }
 
 /** Node a leads the rings, and b follows them without a vote. */
-function leading(readsBundles: boolean | undefined): Harness {
+function leading(): Harness {
   const node = new Harness(true);
   node.run(5000);
   for (const ring of RINGS) {
@@ -43,7 +43,7 @@ function leading(readsBundles: boolean | undefined): Harness {
     const settings = { isEligible: false, weight: 1, isClosing: false };
     const state = { id: 0, floor: 0, strangersFloor: 0, stamp: 0, claims: [], ticks: [] };
     const ids = { voterId: 2, run: 12 };
-    node.hear({ type: "enrol", ring, term, ...ids, settings, ...state, readsBundles });
+    node.hear({ type: "enrol", ring, term, ...ids, settings, ...state });
   }
   return node;
 }
@@ -67,17 +67,11 @@ const heartbeats = (...parts: object[]): object => ({
 
 test("a leader sends the heartbeats of all its rings in one message", () => {
   const parts = RINGS.map((ring) => ({ ring }));
-  expect(leading(true).run(500).messages).toMatchObject([{ type: "heartbeats", parts }]);
-});
-
-test("a follower that has not offered to read bundles gets a heartbeat for each ring", () => {
-  expect(leading(undefined).run(500).messages).toMatchObject(
-    RINGS.map((ring) => ({ type: "heartbeat", ring })),
-  );
+  expect(leading().run(500).messages).toMatchObject([{ type: "heartbeats", parts }]);
 });
 
 test("an answer in a bundle counts only for its own ring", () => {
-  const node = leading(true);
+  const node = leading();
   const [{ parts }] = node.run(500).messages as [Bundle];
   const answers = parts.map(({ ring, term }) => ({ ring, term, version: 1, round: 1, stamp: 7 }));
   node.hear({ type: "answers", parts: answers.slice(1) });
@@ -109,12 +103,12 @@ test.for([
 });
 
 test("a bundle has no more parts than its receiver accepts", () => {
-  const [bundler, { ring }, sent] = [new Bundler(), new LedRing(), [] as AgreementMessage[]];
+  const [bundler, sent] = [new Bundler(), [] as AgreementMessage[]];
   const effects = { post: (_: PeerId, message: AgreementMessage) => void sent.push(message) };
   const message = { type: "heartbeat", ring: "r", ...HEARTBEAT } as const;
-  bundler.collect(B, effects, () => {
+  bundler.collect(effects, () => {
     for (let i = 0; i < MAX_BUNDLED + 2; i++)
-      bundler.send(ring, B, { to: "b", message, count: 0, mayWait: false }, effects);
+      bundler.send(B, { to: "b", message, count: 0, mayWait: false }, effects);
   });
   expect(sent.map((bundle) => (bundle as Bundle).parts.length)).toEqual([MAX_BUNDLED, 2]);
 });

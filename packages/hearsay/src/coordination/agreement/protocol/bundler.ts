@@ -6,7 +6,6 @@
  * message to the same member ends the bundle, which keeps the order.
  * @module
  */
-import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { PeerId, RouteEffects, SessionEffects } from "../../../core/kernel/index.ts";
 import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
 import { MAX_BUNDLED } from "./limits.ts";
@@ -19,13 +18,10 @@ type Part = RingHeartbeat | Accepted;
 export class Bundler {
   /** The unsent parts for each peer, all of one type. It is `undefined` outside `collect`. */
   #parts: Map<PeerId, [Part, ...Part[]]> | undefined;
-  /** The sender of the bundle that is being handled, which therefore reads bundles too. */
-  #sender: PeerId = NO_PEER;
 
   /** Runs `work`, which steps several rings, and bundles the messages that they send. */
-  collect(sender: PeerId, effects: Effects, work: () => void): void {
+  collect(effects: Effects, work: () => void): void {
     this.#parts = new Map();
-    this.#sender = sender;
     try {
       work();
     } finally {
@@ -34,10 +30,10 @@ export class Bundler {
     }
   }
 
-  send(ring: RingState, peer: PeerId, entry: RingState["outbox"][number], effects: Effects): void {
-    const { to, message, mayWait } = entry;
+  send(peer: PeerId, entry: RingState["outbox"][number], effects: Effects): void {
+    const { message, mayWait } = entry;
     const isPart = message.type === "heartbeat" || message.type === "accepted";
-    if (this.#parts === undefined || !isPart || !this.#readsBundles(ring, peer, to))
+    if (this.#parts === undefined || !isPart)
       return this.post(peer, message, effects, mayWait);
     const parts = this.#parts.get(peer);
     if (parts?.[0].type === message.type && parts.length < MAX_BUNDLED)
@@ -51,10 +47,6 @@ export class Bundler {
     this.#release(peer, effects);
     if (mayWait && effects.postWithin) effects.postWithin(peer, message, BYSTANDER_DELAY_MS);
     else effects.post(peer, message);
-  }
-
-  #readsBundles({ role }: RingState, peer: PeerId, name: string): boolean {
-    return peer === this.#sender || role.lead?.followers.get(name)?.readsBundles === true;
   }
 
   #release(peer: PeerId, effects: Effects): void {

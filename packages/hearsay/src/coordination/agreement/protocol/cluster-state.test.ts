@@ -2,12 +2,10 @@ import { expect, test } from "vitest";
 import { NodeMachine, PeerTable } from "../../../core/composition/index.ts";
 import {
   formatChannels,
-  HAS_DIRECTORY,
-  NEVER,
   parseAddress,
   parseChannels,
 } from "../../../core/kernel/index.ts";
-import type { Instant, NodeSignal, Tenant } from "../../../core/kernel/index.ts";
+import type { Instant, NodeSignal } from "../../../core/kernel/index.ts";
 import { Messaging } from "../../../gossip/messaging/index.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { LedRing } from "./test/led-ring.ts";
@@ -84,10 +82,10 @@ test("the voters of an announced ring are unmet until one of them is a member", 
 
 const ADDRESS = parseAddress("10.0.0.1:1");
 
-/** The capability tag of a node with `Messaging` and these other tenants. */
-function tagOf(...others: Tenant[]): string {
+/** The capability tag of a node with `Messaging` alone. */
+function tagOf(): string {
   const [name, peers] = ["b", new PeerTable()];
-  const tenants = [new Messaging({ name, epoch: 1, peers }), ...others];
+  const tenants = [new Messaging({ name, epoch: 1, peers })];
   return formatChannels(new NodeMachine({ name, address: ADDRESS, peers, tenants }).channels);
 }
 
@@ -100,14 +98,8 @@ function clusterWith(tag: string): ClusterState {
   return cluster;
 }
 
-test("a node composed with messaging alone says so, and is no participant", () => {
-  expect(tagOf()).toBe("mC");
+test("a node composed with messaging alone is no participant", () => {
   expect(clusterWith(tagOf()).participants).toEqual([]);
-});
-
-test("a node with a directory spends no metadata on its version", () => {
-  const wire = { messages: [], capabilities: [HAS_DIRECTORY] };
-  expect(tagOf({ name: "directory", wire, deadline: NEVER, handle() {} })).toBe("mA");
 });
 
 test.for([

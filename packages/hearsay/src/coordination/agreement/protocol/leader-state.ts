@@ -36,8 +36,6 @@ export interface Follower {
   version: number;
   round: number;
   missedHeartbeats: number;
-  /** See `RingRegistration.readsBundles`. */
-  readonly readsBundles?: boolean | undefined;
   /** The latest version that the follower may commit by itself. See `early-commit.ts`. */
   earlyVersion?: number;
   latest: Stamp;

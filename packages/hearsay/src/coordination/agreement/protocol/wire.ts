@@ -261,7 +261,7 @@ export interface RingRegistration extends OfTerm<"enrol"> {
   readonly claims: readonly ReportedClaim[];
   /** See `RingState.ticks`. */
   readonly ticks: readonly Grant[];
-  /** Whether the sender understands a `Bundle`. Version 0.8 does not. */
+  /** Always true, because a leader of 0.9 otherwise sends a heartbeat for each ring. */
   readonly readsBundles?: boolean | undefined;
 }
 

@@ -3,14 +3,12 @@
  * have a handler with its name.
  *
  * A node declares such rings in the directory, and owns no keys until its declaration arrives. A
- * late declaration therefore gives a key two owners, but never none. A member of 0.8 declares
- * nothing, and owns keys of every ring.
+ * late declaration therefore gives a key two owners, but never none.
  * @see docs/protocols/rings.md#who-owns-keys
  * @module
  */
 import type { DirectoryCommand } from "../../../cluster/directory/index.ts";
 import { LazySet } from "../../../core/kernel/index.ts";
-import { hasUndeclaredRings } from "../../../gossip/swim/index.ts";
 import type { MemberView } from "../../../gossip/swim/index.ts";
 import type { AskingContext } from "./ring-context.ts";
 
@@ -57,11 +55,10 @@ export class KeyWorkers {
     if (directory.isSettled("ring", ring)) this.#unanswered.delete(ring);
     // Without this guess, every starting instance would own all keys for a round trip.
     const assumesWorkers = this.#unanswered.has(ring);
-    return members.filter(({ name, meta }) => {
+    return members.filter(({ name }) => {
       if (name === self) return this.#declared.has(ring);
       const peer = directory.member(name);
-      if (peer !== undefined && (assumesWorkers || workers.has(peer))) return true;
-      return hasUndeclaredRings(meta);
+      return peer !== undefined && (assumesWorkers || workers.has(peer));
     });
   }
 

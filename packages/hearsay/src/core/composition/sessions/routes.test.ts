@@ -299,12 +299,6 @@ describe("a slow line", () => {
     expect(node.timesOf(PING)).toEqual([1600 + 1000]);
   });
 
-  test("takes the bytes of an incomplete frame for progress", () => {
-    const node = withRelays(connected()).post("x").run(900);
-    Object.assign(node.link("b"), { frameSince: 0, heardAt: 900 });
-    expect(node.run(1000).timesOf(PING)).toEqual([900 + 1000]);
-  });
-
   test("reports a broken link only after 15 s of silence, if bulk data was slow", () => {
     const node = withRelays(connected()).post(1e6, { tenant: 1 }).run(900).ack(3).run(3000);
     for (let i = 0; i < 20; i++)

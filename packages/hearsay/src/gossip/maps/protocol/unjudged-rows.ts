@@ -4,7 +4,7 @@
  * copy of a write, so the replica keeps the row and reports it.
  *
  * The record of seen writes holds two times for this, as the sequence numbers of pinned names. The
- * times thus reach snapshots and new replicas together with the record, also through 0.8.
+ * times thus reach snapshots and new replicas together with the record.
  * @see docs/protocols/maps.md#forgotten-writers
  * @module
  */

@@ -76,8 +76,7 @@ interface RowHead {
    */
   readonly total?: string | undefined;
   /**
-   * This field is never read. It keeps the later fields at the positions where version 0.8 reads
-   * them.
+   * This field is never read. It keeps the later fields at their positions.
    * @internal
    */
   readonly canPipeline?: boolean | undefined;

@@ -6,7 +6,7 @@
  */
 import type { Effect, Sent } from "../../../core/composition/test/outputs.ts";
 import { entryOf, Scripted } from "../../../core/composition/test/scripted.ts";
-import { channelBit, Sfc32 } from "../../../core/kernel/index.ts";
+import { Sfc32 } from "../../../core/kernel/index.ts";
 import type { Address, Instant, NodeEvent } from "../../../core/kernel/index.ts";
 import type { Delivered, Stamped } from "../../broadcast/publication.ts";
 import { GREATEST_STAMP } from "../../broadcast/publication.ts";
@@ -18,7 +18,6 @@ import type { EvictionMark } from "../eviction-marks.ts";
 import type { MessagesMissed } from "../losses.ts";
 import type { Ranges } from "../number-ranges.ts";
 import { ReliableBroadcast } from "../reliable-broadcast.ts";
-import { READS_SUMMARIES } from "../wire.ts";
 import type {
   Fetch,
   FetchedMessage,
@@ -62,7 +61,6 @@ export class ScriptedNode extends Scripted<ReliableBroadcast, NodeEvent, string,
   receiving: string[] = [];
   view: string[];
   remembered: string[];
-  protected override channels = channelBit(READS_SUMMARIES);
   protected override recodes = true;
 
   constructor({

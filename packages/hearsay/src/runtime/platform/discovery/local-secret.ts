@@ -17,7 +17,10 @@ import { systemCode } from "../socket-error.ts";
 import { entriesOf, fileOf, groupOf, inFolder, register } from "./local-folder.ts";
 
 export interface LocalSecret {
-  /** `undefined` if the application's running nodes do not encrypt, as those of 0.8 do not. */
+  /**
+   * `undefined` if the application's running nodes do not encrypt. That is true of a cluster that
+   * began with 0.8 and has never stopped as a whole.
+   */
   readonly secret: string | undefined;
   /** Call this whenever the node has renewed its entry. */
   readonly renew: (folder: string) => void;

@@ -183,7 +183,6 @@ function registerFollower(
     offers: [],
     granted: undefined,
     readStamp: -Infinity,
-    readsBundles: registration.readsBundles,
     claims: new ClaimTable(),
   };
   for (const claim of registration.claims) queueClaim(step, lead, follower, claim);

@@ -248,11 +248,6 @@ export class ScriptedSessions extends Script<Sessions> {
       isDialed: (peer) => links.get(peer)?.isDialed === true,
       isOnlyFor: (_holder, peer) => links.get(peer)?.isShared === false,
       frameSince: (peer) => links.get(peer)?.frameSince ?? NEVER,
-      isReceiving: (peer) => {
-        const link = links.get(peer!);
-        return link !== undefined && link.frameSince !== NEVER && link.isHeard;
-      },
-      receivedAt: (peer) => links.get(peer)?.heardAt ?? -Infinity,
       backlogOf: (peer) => links.get(peer)?.backlogBytes ?? 0,
       awaitFree: (_holder, peer) => void (links.get(peer)!.isAwaited = true),
       dropIfSilent: (peer) => record("dropIfSilent", peer),

@@ -134,7 +134,7 @@ export class CompactingCounter extends PNCounter {
       ? [...this.rows()]
       : changed.flatMap((name) => this.rowsAt(name));
     for (const row of rows) {
-      // Version 0.8 continues a sum after it was emptied, and those additions count.
+      // A sum is emptied only once, so the later additions in a snapshot of 0.8 still count.
       const isOld = row.number < EMPTYING_STEP && (beganAt(row.key) ?? Infinity) < before;
       if (isOld) this.#empty(row, nowMs);
     }
