@@ -273,7 +273,7 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
 /** Without the parts that differ between any two agents. */
 function comparable(output: string): string[] {
   const plain = output
-    .replaceAll(/,hs=[a-zA-Z]+|hs=[a-zA-Z]+,?|"hs": "[a-zA-Z]+",?/gu, "")
+    .replaceAll(/,hs=\w+|hs=\w+,?|"hs": "\w+",?/gu, "")
     .replaceAll(/\b(?:ours|theirs)\b/gu, "NODE")
     .replaceAll(/127\.0\.0\.1:\d+|"port": \d+/gu, "ADDRESS")
     .replaceAll(/Protocol Version: \d|"version": \d/gu, "VERSION")

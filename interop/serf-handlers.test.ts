@@ -33,7 +33,7 @@ describe.skipIf(lacksSerf)("event handlers", () => {
   /** The runs that an agent has written down, without what differs between any two agents. */
   const runs = (name: string): string[] => {
     const text = existsSync(join(folder, name)) ? readFileSync(join(folder, name), "utf8") : "";
-    const own = text.replaceAll(/SERF_SELF_NAME=.*/gu, "SELF").replaceAll(/hs=[a-zA-Z]+,?/gu, "");
+    const own = text.replaceAll(/SERF_SELF_NAME=.*/gu, "SELF").replaceAll(/hs=\w+,?/gu, "");
     // Go takes tags in any order.
     const sorted = own.replaceAll(/[^\t\n]*$/gmu, (cell) => cell.split(",").toSorted().join());
     return sorted.split(/^\.$/mu).map((run) => run.trim());

@@ -4,7 +4,12 @@
  * Names and addresses are created when they are needed, so a million nodes cost nothing here.
  * @module
  */
-import { addressParts, invariant, NO_PEER } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  RELEASE,
+  addressParts,
+  invariant,
+  NO_PEER,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
   AddressParts,
@@ -93,6 +98,12 @@ export class CrowdPeers implements Peers {
   }
 
   setChannels(): void {}
+
+  releaseOf(): number {
+    return RELEASE;
+  }
+
+  setRelease(): void {}
 
   checksums(): boolean {
     return false;

@@ -13,6 +13,7 @@ import {
   NO_PEER,
   optionError,
   RecordedEffects,
+  RELEASE,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Command,
@@ -87,6 +88,7 @@ export class ManualNetwork<T extends Tenant = Tenant> {
       const node = { peer, protocol: protocol(context), events: [] };
       this.#nodes.set(context.name, node);
       this.#peers.setChannels(peer, channelsOf(node.protocol));
+      this.#peers.setRelease(peer, RELEASE);
       return context;
     });
     this.initialEffects = contexts.flatMap((context) => this.#start(context));

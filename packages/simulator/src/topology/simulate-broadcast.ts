@@ -9,6 +9,7 @@ import {
   isBytes,
   MINUTE_MS,
   optionError,
+  RELEASE,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Message, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { PublishCommand } from "../../../hearsay/src/gossip/broadcast/index.ts";
@@ -220,6 +221,7 @@ class BroadcastRun {
         const context = topologyContext(topology, index, peers, this.#ids);
         const tenant = protocol(context);
         peers.setChannels(context.peerOf(index), channelsOf(tenant));
+        peers.setRelease(context.peerOf(index), RELEASE);
         if (index === origin) this.#protocolName = tenant.name;
         const overlay = new FixedOverlay(context.neighbours, links);
         this.#overlays.push(overlay);

@@ -1,6 +1,6 @@
 /**
  * The hello, which is the first frame in each direction of a link. It contains the sender's name,
- * address and channels.
+ * address, channels and release number.
  * @module
  */
 import {
@@ -13,12 +13,14 @@ import {
   text,
   uint16,
   uint32,
+  uint8,
   Writer,
 } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
 import {
   addressBytes,
   addressPort,
+  announcedRelease,
   DecodeError,
   formatAddress,
   formatChannels,
@@ -32,6 +34,7 @@ export interface Hello {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
+  readonly release: number;
   /** The first frame of a session. Sending it with the hello saves a round trip. */
   readonly opening?: Uint8Array | undefined;
   /**
@@ -50,6 +53,7 @@ interface HelloRecord {
   readonly hasSessions: boolean;
   readonly opening: Uint8Array | undefined;
   readonly identity: ProcessIdentity | undefined;
+  readonly release: number;
 }
 
 /** The maximum number of channels in a hello: the letters from a to z and from A to E. */
@@ -71,6 +75,7 @@ const HELLO: Field<HelloRecord> = record<HelloRecord>({
   identity: optional(
     record<ProcessIdentity>({ process: text(MAX_PROCESS_ID_BYTES), incarnation: uint32() }),
   ),
+  release: uint8(),
 });
 
 export function writeHello(hello: Hello): Uint8Array {
@@ -82,6 +87,7 @@ export function writeHello(hello: Hello): Uint8Array {
     hasSessions: true,
     opening: hello.opening,
     identity: hello.identity,
+    release: hello.release,
   };
   const written = new Uint8Array(HELLO.sizeOf(value));
   HELLO.write(new Writer(written, 0), value);
@@ -90,10 +96,13 @@ export function writeHello(hello: Hello): Uint8Array {
 
 /** @throws DecodeError when the bytes are not a hello with a name and an address */
 export function readHello(frame: Uint8Array): Hello {
-  const { name, ip, port, channels, opening, identity } = HELLO.read(new Reader(frame));
+  const read = HELLO.read(new Reader(frame));
+  const { name, ip, port, opening, identity } = read;
   const address = formatAddress(ip, port);
   if (name === "" || address === undefined || port === 0) {
     throw new DecodeError("malformed", "a hello without a name or an address");
   }
-  return { name, address, channels: parseChannels(channels), opening, identity };
+  const channels = parseChannels(read.channels);
+  const release = announcedRelease(channels, read.release);
+  return { name, address, channels, release, opening, identity };
 }

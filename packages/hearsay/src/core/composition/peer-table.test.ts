@@ -46,6 +46,7 @@ describe("a peer", () => {
     const peers = new PeerTable();
     const a = peers.intern("a", A);
     peers.setChannels(a, channelBit(channel("m")));
+    peers.setRelease(a, 10);
     peers.setChecksums(a, true);
     peers.release(a);
     peers.sweep();
@@ -54,6 +55,7 @@ describe("a peer", () => {
     expect(b).not.toBe(a);
     expect(peers.has(a)).toBe(false);
     expect(peers.channelsOf(b)).toBe(NO_CHANNELS);
+    expect(peers.releaseOf(b)).toBe(0);
     expect(peers.checksums(b)).toBe(false);
   });
 

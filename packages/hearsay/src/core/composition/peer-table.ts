@@ -11,7 +11,7 @@
  * @module
  */
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
-import { HearsayError, restoreState, saveState, wiring } from "../kernel/index.ts";
+import { HearsayError, NO_RELEASE, restoreState, saveState, wiring } from "../kernel/index.ts";
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
@@ -37,7 +37,8 @@ const NEXT_WITH_NAME = 2;
 const PREVIOUS_AT_ADDRESS = 3;
 const CHANNELS = 4;
 const CHECKSUMS = 5;
-const COLUMNS = 6;
+const RELEASE = 6;
+const COLUMNS = 7;
 
 /** When the table grows, it gains a quarter of its size plus this number of rows. */
 const SPARE_ROWS = 8;
@@ -154,6 +155,16 @@ export class PeerTable implements Peers {
     this.#set(peer, CHANNELS, channels);
   }
 
+  /** @internal */
+  releaseOf(peer: PeerId): number {
+    return this.#get(peer, RELEASE);
+  }
+
+  /** @internal */
+  setRelease(peer: PeerId, release: number): void {
+    this.#set(peer, RELEASE, release);
+  }
+
   /** Whether packets to this peer may have a checksum. */
   checksums(peer: PeerId): boolean {
     return this.#get(peer, CHECKSUMS) !== 0;
@@ -181,6 +192,7 @@ export class PeerTable implements Peers {
     // The previous peer gets the address back, so that a briefly interned peer does not hide it.
     this.#unlink(peer, this.byAddress, this.addressOf(peer), PREVIOUS_AT_ADDRESS);
     this.setChannels(peer, NO_CHANNELS);
+    this.setRelease(peer, NO_RELEASE);
     this.setChecksums(peer, false);
     const slot = peer & SLOT_MASK;
     const generation = ((peer >> SLOT_BITS) + 1) % GENERATIONS;

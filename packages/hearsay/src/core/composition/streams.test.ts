@@ -2,10 +2,10 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compress } from "../codec/compress.ts";
 import { encodeUtf8 } from "../codec/index.ts";
-import { NO_PEER, parseAddress, parseChannels, Sfc32 } from "../kernel/index.ts";
+import { NO_PEER, parseAddress, parseChannels, RELEASE, Sfc32 } from "../kernel/index.ts";
 import type { Instant, PeerSampler, StreamId } from "../kernel/index.ts";
-import { frame } from "./frames.ts";
-import { writeHello } from "./hello.ts";
+import { frame, HEADER_BYTES } from "./frames.ts";
+import { readHello, writeHello } from "./hello.ts";
 import type { NodeInput } from "./host.ts";
 import { NodeMachine } from "./node-machine.ts";
 import { PeerTable } from "./peer-table.ts";
@@ -43,7 +43,7 @@ const text = (words: string): number[] => [...encodeUtf8(words)];
 const T = 0x74;
 
 function helloFrame(name: string): number[] {
-  return [...frame(writeHello({ name, address: FROM, channels: parseChannels("t") }))];
+  return [...frame(writeHello({ name, address: FROM, channels: parseChannels("t"), release: 10 }))];
 }
 
 describe("an accepted stream", () => {
@@ -134,6 +134,27 @@ describe("a link that is accepted", () => {
     expect(said[1]).toBe("notify toy linkUp b");
     expect(machine.stats().links).toBe(1);
     expect(peers.at(FROM)).not.toBe(NO_PEER);
+  });
+
+  test("tells each side the release of the other, also after a rollback to 0.9", () => {
+    const { accept, chunk, peers } = nodeOf();
+    const later = writeHello({
+      name: "b",
+      address: FROM,
+      channels: parseChannels("t"),
+      release: 11,
+    });
+    accept(-1);
+    const [answer] = chunk(-1, 0xe1, ...frame(later));
+    const bytes = Uint8Array.from(answer!.slice("write ".length), (one) => one.charCodeAt(0));
+    expect(readHello(bytes.subarray(HEADER_BYTES)).release).toBe(RELEASE);
+    expect(peers.releaseOf(peers.at(FROM))).toBe(11);
+
+    // The hello of 0.9 is an array without the last field.
+    const unnumbered = later.slice(0, -1).with(0, later[0]! - 1);
+    accept(-2);
+    chunk(-2, 0xe1, ...frame(unnumbered));
+    expect(peers.releaseOf(peers.at(FROM))).toBe(9);
   });
 
   test("goes when the peer goes, and the peer is forgotten", () => {

@@ -45,6 +45,17 @@ export interface Peers {
   understands(peer: PeerId, channel: Channel): boolean;
   /** Sets the channels, from metadata or a handshake. */
   setChannels(peer: PeerId, channels: ChannelSet): void;
+  /**
+   * The peer's release number, or `NO_RELEASE` if the peer is no hearsay node or has announced
+   * nothing yet. A protocol sends a new message only if this number is high enough.
+   * @internal
+   */
+  releaseOf(peer: PeerId): number;
+  /**
+   * Sets the release number, from metadata or a hello.
+   * @internal
+   */
+  setRelease(peer: PeerId, release: number): void;
   /** Whether packets to this peer may have a checksum. */
   checksums(peer: PeerId): boolean;
   /**

@@ -25,7 +25,7 @@ import { writeFiltered } from "./plain-text.ts";
  * or a machine's handling of an input changes, because only the code that made a recording can
  * replay it.
  */
-export const RECORDING_VERSION = 35;
+export const RECORDING_VERSION = 36;
 
 /**
  * The version that hearsay 0.1 writes. Recordings of this version or later can be shown, but only

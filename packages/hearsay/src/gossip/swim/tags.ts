@@ -4,19 +4,21 @@
  *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"    0xFF, then a map of strings
  *     "web"                                         before Serf's protocol 3: only the role
  *
- * Two tags belong to hearsay. `hs` lists the channels that a node reads, such as `mt`. A node
- * without this tag is a plain memberlist or Serf node, and gets only messages that such nodes
- * understand. `hc` holds the name of the cluster, if the cluster has one.
+ * Two tags belong to hearsay. `hs` lists the channels that a node reads, and ends with its release
+ * number, as in `mt10`. A node without this tag is a plain memberlist or Serf node, and gets only
+ * messages that such nodes understand. `hc` holds the name of the cluster, if the cluster has one.
  * @module
  */
 import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
 import type { Field } from "../../core/codec/index.ts";
 import {
+  announcedRelease,
   channelBit,
   IS_FORMING,
   DecodeError,
   HearsayError,
   NO_CHANNELS,
+  NO_RELEASE,
   parseChannels,
 } from "../../core/kernel/index.ts";
 import type { ChannelSet } from "../../core/kernel/index.ts";
@@ -62,6 +64,9 @@ export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
   network: "H",
   eventLoop: "I",
 };
+
+/** The release number at the end of the capability tag. */
+const RELEASE_DIGITS = /(?<!\d)\d{1,3}$/u;
 
 /** The key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
@@ -130,6 +135,17 @@ export function decodeTags(meta: Uint8Array | undefined): Tags {
 export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
   const letters = ownTag(meta, CAPABILITY_TAG);
   return letters === undefined ? NO_CHANNELS : parseChannels(letters);
+}
+
+/** Returns the channels and the release number in a member's metadata, which it decodes once. */
+export function capabilitiesIn(meta: Uint8Array | undefined): {
+  channels: ChannelSet;
+  release: number;
+} {
+  const tag = ownTag(meta, CAPABILITY_TAG) ?? "";
+  const channels = parseChannels(tag);
+  const number = Number(RELEASE_DIGITS.exec(tag)?.[0] ?? NO_RELEASE);
+  return { channels, release: announcedRelease(channels, number) };
 }
 
 export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefined {

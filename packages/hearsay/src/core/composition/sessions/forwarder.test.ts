@@ -27,7 +27,7 @@ const streamOf = (sender: string) => (-1 - SENDERS.indexOf(sender)) as StreamId;
 
 function helloOf(name: string): Uint8Array {
   const channels = parseChannels("j");
-  return frame(writeHello({ name, address: addressOf(name), channels }));
+  return frame(writeHello({ name, address: addressOf(name), channels, release: 10 }));
 }
 
 /** Uses sessions, and reports these members. */

@@ -9,7 +9,7 @@
  * has the queries. A subclass adds a protocol's own phrases, and overrides `record` to let peers
  * react, or the `describe` methods to shorten the lines.
  */
-import { encode, NO_CHANNELS, NO_PEER, RecordedEffects } from "../../kernel/index.ts";
+import { encode, NO_CHANNELS, NO_PEER, RecordedEffects, RELEASE } from "../../kernel/index.ts";
 import type { Address, Carrier, ChannelSet, Command, DirectoryInput } from "../../kernel/index.ts";
 import type { InternalSignal, Message, MessageType, NodeEvent } from "../../kernel/index.ts";
 import type { PeerId, PathQueries, Rng, SessionEnd, SessionInput } from "../../kernel/index.ts";
@@ -92,6 +92,7 @@ export class Scripted<
     if (!this.#ids.has(name)) {
       const peer = this.peers.intern(name.replace("'", ""), this.addressOf(name));
       this.peers.setChannels(peer, name === "old" ? NO_CHANNELS : this.channels);
+      if (name !== "old") this.peers.setRelease(peer, RELEASE);
       this.#ids.set(name, peer);
       this.#names.set(peer, name);
     }

@@ -79,6 +79,14 @@ export class ApplicationPeers implements Peers {
     this.#table.setChannels(peer, channels);
   }
 
+  releaseOf(peer: PeerId): number {
+    return this.#table.releaseOf(peer);
+  }
+
+  setRelease(peer: PeerId, release: number): void {
+    this.#table.setRelease(peer, release);
+  }
+
   checksums(peer: PeerId): boolean {
     return this.#table.checksums(peer);
   }

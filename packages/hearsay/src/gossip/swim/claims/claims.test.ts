@@ -51,6 +51,36 @@ describe("alive", () => {
     expect(scene.peers.checksums(peer)).toBe(true);
   });
 
+  test.each([
+    ["m", 9],
+    ["mAFJ10", 10],
+    ["mAGJH11", 11],
+    ["abcdefghijklmnopqrstuvwxyzABCDEFJI100", 100],
+    ["m4294967306", 9],
+    ["", 0],
+  ])("the capability tag '%s' announces the release %i", (tag, release) => {
+    const scene = new ClaimsScene("");
+    scene.alive("b", 1, { meta: [...encodeTags(new Map([["hs", tag]]))] });
+    expect(scene.peers.releaseOf((scene.table.get("b") as Member).peer)).toBe(release);
+  });
+
+  test("a restart with another release is told to the other tenants, in both directions", () => {
+    const scene = new ClaimsScene();
+    const { peer } = scene.table.get("b") as Member;
+    expect(scene.peers.releaseOf(peer)).toBe(0);
+    // The letter B marks a node that is forming its cluster, which alone is a silent change.
+    const told = ["m", "mB10", "m10", "m"].map((tag, i) => {
+      const effects = scene.alive("b", 2 + i, { meta: [...encodeTags(new Map([["hs", tag]]))] });
+      return [scene.peers.releaseOf(peer), effects.includes("signal channelsLearnt b")];
+    });
+    expect(told).toEqual([
+      [9, true],
+      [10, true],
+      [10, false],
+      [9, true],
+    ]);
+  });
+
   test("a member that is gone comes back with a higher incarnation alone", () => {
     const scene = new ClaimsScene();
     scene.dead("b", 1, "c");

@@ -68,7 +68,7 @@ import type { LocalHealth } from "../probing/local-health.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
-import { channelsIn, clusterIn } from "../tags.ts";
+import { capabilitiesIn, channelsIn, clusterIn } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { Suspicions } from "./suspicion.ts";
@@ -740,8 +740,11 @@ export class Claims implements SuspicionEffects {
     const from = this.#informant(source);
     const aliveClaim = this.#table.internClaim(claim, member.peer);
     const meta = aliveClaim.meta ?? NO_META;
-    const hasNewTags = !equalBytes(meta, member.meta) && !isSilentChange(member.meta, meta);
+    const isChanged = !equalBytes(meta, member.meta);
+    const hasNewTags = isChanged && !isSilentChange(member.meta, meta);
     const hasNewCapabilities = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
+    const hasNewRelease =
+      isChanged && capabilitiesIn(meta).release !== capabilitiesIn(member.meta).release;
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
     member.setClaim(aliveClaim);
@@ -760,7 +763,7 @@ export class Claims implements SuspicionEffects {
       return this.#emit("join", member, reason);
     }
     if (hasMoved) this.#signal("peerUp", member);
-    else if (hasNewCapabilities) this.#signal("channelsLearnt", member);
+    else if (hasNewCapabilities || hasNewRelease) this.#signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (hasMoved && previous === "alive") this.#emit("update", member, reason);
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
@@ -831,9 +834,11 @@ export class Claims implements SuspicionEffects {
     member.setIncarnation(incarnation);
   }
 
-  /** Copies the member's channels and checksum support into the peer table. */
+  /** Copies the member's channels, release and checksum support into the peer table. */
   #learnFeatures(member: Member): void {
-    this.#peers.setChannels(member.peer, channelsIn(member.meta));
+    const { channels, release } = capabilitiesIn(member.meta);
+    this.#peers.setChannels(member.peer, channels);
+    this.#peers.setRelease(member.peer, release);
     this.#peers.setChecksums(member.peer, knowsChecksums(member.versions));
   }
 

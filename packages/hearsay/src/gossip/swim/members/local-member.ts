@@ -4,7 +4,7 @@
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
-import { formatChannels, NO_CHANNELS, optionError } from "../../../core/kernel/index.ts";
+import { formatChannels, NO_CHANNELS, optionError, RELEASE } from "../../../core/kernel/index.ts";
 import type { ChannelSet, Incarnation } from "../../../core/kernel/index.ts";
 import {
   CAPABILITY_TAG,
@@ -128,8 +128,8 @@ export function checkIncarnation(incarnation: Incarnation): Incarnation {
 }
 
 /**
- * This node's metadata: the application's tags, the channels of its tenants, and the cluster's
- * name.
+ * This node's metadata: the application's tags, the channels of its tenants, its release number,
+ * and the cluster's name.
  * @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE`
  */
 export function ownMeta(
@@ -146,7 +146,8 @@ export function ownMeta(
   const own = new Map(tags);
   const suffix =
     (drainState ? DRAIN_LETTERS[drainState] + DECLARES_RINGS_LETTER : "") +
-    (degraded ? DEGRADED_LETTERS[degraded] : "");
+    (degraded ? DEGRADED_LETTERS[degraded] : "") +
+    RELEASE;
   if (channels !== NO_CHANNELS) own.set(CAPABILITY_TAG, formatChannels(channels) + suffix);
   if (cluster !== undefined) own.set(CLUSTER_TAG, cluster);
   return encodeTags(own);
