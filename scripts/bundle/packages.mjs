@@ -11,7 +11,7 @@
 import { dirname, isAbsolute, join, relative } from "node:path";
 import { rolldown } from "rolldown";
 import { writeDeclarations } from "./declarations.mjs";
-import { alias, COMMONJS, entriesOf, filesIn, inPackages, write } from "./files.mjs";
+import { alias, COMMONJS, entriesOf, filesIn, inPackages, read, write } from "./files.mjs";
 import { page } from "./pages.mjs";
 
 /** @import { InputOptions, OutputOptions } from "rolldown" */
@@ -163,7 +163,10 @@ async function subpaths(name, sources, options, chunks) {
       ["dist", "."],
       ["dist/cjs", ".."],
     ]) {
-      const types = `${LIBRARIES}export * from "${dist}/types/${name}/src/entry/${entry}.js";\n`;
+      const from = `from "${dist}/types/${name}/src/entry/${entry}.js";\n`;
+      // `export *` omits the default export.
+      const hasDefault = /^export default /mu.test(read(`${name}/src/entry/${entry}.ts`));
+      const types = `${LIBRARIES}export * ${from}${hasDefault ? `export { default } ${from}` : ""}`;
       write(`${name}/${folder}/${entry}.d.ts`, entries.includes(entry) ? types : "export {};\n");
     }
   }
