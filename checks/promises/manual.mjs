@@ -7,7 +7,7 @@
  * @module
  */
 import { existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from "node:fs";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, run } from "../gate/programs.mjs";
 import { checkExamples, runnableBlocks } from "../packages/examples.mjs";
@@ -32,8 +32,9 @@ const TYPED = /^packages\/|^docs\/(?:recipes\/|production|monitoring|protocols\/
 /**
  * The examples that print the times of one seeded run, which a change of a protocol has moved. They
  * must print today's output. The changelog names each; empty this list with the next baseline.
+ * @type {Set<string>}
  */
-const OTHER_FIGURES = new Set(["failure-detectors.ts", "flooding.ts", "hyparview.ts"]);
+const OTHER_FIGURES = new Set();
 
 /** The examples and guides import frameworks, and call commands, that only the workspace has. */
 const modules = join(root, "node_modules");
@@ -56,10 +57,6 @@ export async function writeManual(checkout, folder) {
 export async function checkManual({ name, work }, assertions) {
   await must("tar", ["-xzf", join(baselineFolder, ARCHIVE)], work);
   symlinkSync(modules, join(work, "node_modules"), "junction");
-  // The chat of the release has its own manifest, which names an older pg-boss.
-  const ofChat = join(work, "examples", "chat", "node_modules");
-  mkdirSync(ofChat);
-  symlinkSync(join(modules, "pg-boss-10"), join(ofChat, "pg-boss"), "junction");
   writeFileSync(join(work, "package.json"), '{ "type": "module" }');
   const pages = pagesIn(work);
   await checkTypedExamples(new Map([...pages].filter((page) => isTyped(...page))), assertions);

@@ -97,8 +97,7 @@ export async function passOverMembers(story) {
     "each key goes to the first member in its line that has the handler, old or new",
     async () => {
       await Promise.all([old, today].map(({ call }) => call("serve", "few")));
-      /** @type {string[][]} */
-      const lines = await old.call("owners", "few", KEYS, {});
+      const lines = await openEverywhere(story, "lines");
       const servers = lines.map((line) =>
         line.find((name) => [old.name, today.name].includes(name)),
       );
@@ -114,10 +113,30 @@ export async function passOverMembers(story) {
 }
 
 /**
+ * Opens a ring on one member after the other, because a member owns keys only once the others know
+ * that it has opened the ring.
+ * @param {Story} story
+ * @param {string} ring
+ * @returns {Promise<string[][]>} The line of owners of each key, as the first member sees it.
+ */
+async function openEverywhere({ members }, ring) {
+  /** @type {(member: Member) => Promise<string[][]>} */
+  const linesAt = ({ call }) => call("owners", ring, KEYS, {});
+  for (let count = 1; count <= members.length; count++) {
+    const lengthAt = async (/** @type {Member} */ member) => (await linesAt(member))[0]?.length;
+    const opened = members.slice(0, count);
+    const lengths = () => Promise.all(opened.map(lengthAt));
+    await eventually(Array(count).fill(count), lengths, `the owners in the ring "${ring}"`);
+  }
+  return linesAt(/** @type {Member} */ (members[0]));
+}
+
+/**
  * @param {Story} story
  * @param {Member} old
  */
 async function askOwners(story, old) {
+  const lines = await openEverywhere(story, "all");
   await story.claim("all name the same owners, in the same order", async () => {
     for (const [ring, options] of Object.entries({ all: {}, some: { tags: { shift: "1" } } })) {
       const owners = await old.call("owners", ring, KEYS, options);
@@ -128,11 +147,9 @@ async function askOwners(story, old) {
   });
   // Find a key that each member owns. Rings with the same options assign the same owners, so these
   // keys are valid for every ring below.
-  /** @type {string[][]} */
-  const owners = await old.call("owners", "all", KEYS, {});
   const owned = story.members.map(({ name }) => ({
     by: name,
-    key: KEYS.find((_, index) => owners[index]?.[0] === name),
+    key: KEYS.find((_, index) => lines[index]?.[0] === name),
   }));
   await story.all(({ name, call }) =>
     story.claim(`requests and streams of ${name} reach the owner of their key`, async () => {
