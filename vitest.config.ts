@@ -63,7 +63,7 @@ const PROCESSES = [
   "packages/hearsay/src/**/platform/**/*",
   "packages/hearsay/src/runtime/host/*",
   "checks/packages/catalogue",
-  "checks/promises/{nodes,plain-upgrade,snapshots}",
+  "checks/promises/{nodes,snapshots}",
 ].map((name) => `${name}.slow.test.ts`);
 
 /** They keep the processor busy, and wait in real time for a browser or another process. */

@@ -1,4 +1,4 @@
-/** The previous release never yields to another cluster name, but counts as a member. */
+/** A node of the previous release and today's notice that their cluster names differ. */
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { previousNodes } from "./simulated.mjs";

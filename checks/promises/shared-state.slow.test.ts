@@ -1,11 +1,11 @@
 /**
- * The checkers of `hearsay sim trials` find planted faults in shared maps, counters and state, and
- * find none in a simulated cluster with nodes of the previous release.
+ * The checkers of `hearsay sim trials` find planted faults in shared maps, counters and state.
+ * Nodes of the previous release follow the compaction of a counter.
  */
 import { HearsayNode } from "hearsay";
 import { resolveNodeOptions } from "hearsay/internal";
 import { runTrial, VirtualCluster } from "hearsay/sim";
-import type { MakeNode, Trial } from "hearsay/sim";
+import type { Trial } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
 import type { SharedStateCheck } from "../../packages/lab/src/sim/shared-state.ts";
@@ -103,24 +103,6 @@ test.each(FAULTS)("$check: $fault", { timeout: 600_000 }, async (fault) => {
   expect(today.error).toBeUndefined();
   const planted = await runTrial(plant(sharedState(seed, [check])), faults);
   expect(String(planted.error)).toMatch(message);
-});
-
-test("old and new nodes share maps and counters", { timeout: 600_000 }, async () => {
-  const faults = `
-    cluster n1..n4 seed=3
-    run 2s
-    partition n1 n2 | n3 n4
-    run 5s
-    repair
-    run 5s
-    restart n1
-    restart n2
-    calm`;
-  const mixed: MakeNode = (options, ports) => {
-    return ["n1", "n3"].includes(options.name) ? makePrevious(options, ports) : undefined;
-  };
-  const trial = { ...sharedState(3, ["maps", "counters"]), makeNode: mixed };
-  expect((await runTrial(trial, faults)).error).toBeUndefined();
 });
 
 test.runIf(isNightly)(

@@ -48,11 +48,6 @@ export async function previousNodes() {
   return (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
 }
 
-/** @returns {Promise<typeof import("hearsay")>} */
-export function previousLibrary() {
-  return load("index.js");
-}
-
 /** @returns {Promise<typeof import("hearsay/gossip")>} */
 export function previousGossip() {
   return load("gossip.js");

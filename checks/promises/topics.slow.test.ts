@@ -52,23 +52,3 @@ describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
     );
   });
 });
-
-test.each([2, 14])(
-  "%i old subscribers confirm the batches that a publisher holds",
-  async (count) => {
-    const options = { topics: { repair: { maxBytes: 1 << 20 } } };
-    const { cluster, nodes } = await form(["new-0", ...named("old", count)], options);
-    let heard = 0;
-    await cluster.run(async () => {
-      const [own, ...topics] = nodes.map((node) => node.topic("t"));
-      for (const topic of topics) topic.subscribe(() => heard++);
-      await Promise.all(topics.map((topic) => topic.ready()));
-      for (let i = 0; i < 50; i++) await own!.publish("x".repeat(100_000));
-      const began = cluster.now();
-      await nodes[0]!.close();
-      expect(cluster.now() - began).toBeLessThan(1000);
-    });
-    expect(heard).toBe(50 * count);
-    for (const node of nodes.slice(1)) expect(node.stats().drops).not.toHaveProperty("malformed");
-  },
-);

@@ -23,9 +23,7 @@ import {
   invariant,
 } from "../kernel/index.ts";
 import { joinChannels, NO_PEER, restoreState, saveState, STREAMS_ONLY } from "../kernel/index.ts";
-import {
-  HAS_HANDSHAKE,
-} from "../kernel/index.ts";
+import { HAS_HANDSHAKE } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, PeerId, Rng, Saved, Tenant } from "../kernel/index.ts";
 import type { TenantInput } from "../kernel/index.ts";
 import { BoundEffects } from "./bound-effects.ts";

@@ -2,12 +2,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PeerTable } from "../../core/composition/index.ts";
-import {
-  DecodeError,
-  encode,
-  RecordedEffects,
-  Sfc32,
-} from "../../core/kernel/index.ts";
+import { DecodeError, encode, RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, Instant, Message, TenantInput } from "../../core/kernel/index.ts";
 import { Plumtree } from "../plumtree/plumtree.ts";
 import { GREATEST_STAMP } from "../broadcast/publication.ts";

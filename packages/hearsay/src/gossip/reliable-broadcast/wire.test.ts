@@ -5,12 +5,7 @@ import { DecodeError, encode, registeredChannel } from "../../core/kernel/index.
 import { markOf } from "./eviction-marks.ts";
 import { compareTallies, HASHES, minus, plus } from "./tally.ts";
 import { agedNode, messageOf, rowOf, ScriptedNode, summaryOf, upTo } from "./test/scripted-node.ts";
-import {
-  mergedRows,
-  Page,
-  reliableMessages,
-  rowOf as limitedRow,
-} from "./wire.ts";
+import { mergedRows, Page, reliableMessages, rowOf as limitedRow } from "./wire.ts";
 import type { ReliableMessage } from "./wire.ts";
 
 /** So many ranges of one number each. */

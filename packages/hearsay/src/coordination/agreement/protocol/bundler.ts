@@ -33,8 +33,7 @@ export class Bundler {
   send(peer: PeerId, entry: RingState["outbox"][number], effects: Effects): void {
     const { message, mayWait } = entry;
     const isPart = message.type === "heartbeat" || message.type === "accepted";
-    if (this.#parts === undefined || !isPart)
-      return this.post(peer, message, effects, mayWait);
+    if (this.#parts === undefined || !isPart) return this.post(peer, message, effects, mayWait);
     const parts = this.#parts.get(peer);
     if (parts?.[0].type === message.type && parts.length < MAX_BUNDLED)
       return void parts.push(message);

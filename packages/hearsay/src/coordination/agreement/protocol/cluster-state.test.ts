@@ -1,10 +1,6 @@
 import { expect, test } from "vitest";
 import { NodeMachine, PeerTable } from "../../../core/composition/index.ts";
-import {
-  formatChannels,
-  parseAddress,
-  parseChannels,
-} from "../../../core/kernel/index.ts";
+import { formatChannels, parseAddress, parseChannels } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal } from "../../../core/kernel/index.ts";
 import { Messaging } from "../../../gossip/messaging/index.ts";
 import { ClusterState } from "./cluster-state.ts";
