@@ -44,7 +44,8 @@ export async function previousNodes() {
   // `sim.js` loads all protocols up front. Otherwise a node would load them on demand, outside
   // virtual time.
   await load("sim.js");
-  const { HearsayNode, resolveNodeOptions } = await load("runtime.js");
+  const { HearsayNode } = await load("index.js");
+  const { resolveNodeOptions } = await load("internal.js");
   return (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
 }
 
