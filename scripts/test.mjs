@@ -8,7 +8,7 @@
  * @module
  */
 import { join } from "node:path";
-import { bootstrap, install, root } from "./bootstrap.mjs";
+import { build, install, root } from "./bootstrap.mjs";
 import { needsBuild } from "./build-need.mjs";
 import { guardAgainstLeftovers } from "./leftover-processes.mjs";
 import { runChild } from "./run-child.mjs";
@@ -20,7 +20,9 @@ const args = process.argv.slice(2);
 const { filter, options } = parseCLI(["vitest", "run", ...args]);
 const selects = filter.length > 0 || options.project !== undefined || options.mode !== undefined;
 const mode = selects ? [] : ["--mode", "quick"];
-if (filter.length === 0 || (await selectionNeedsBuild())) bootstrap();
+// The quick tests need only the bundles, which take half as long as a build that checks types.
+if (!selects) build("build");
+else if (filter.length === 0 || (await selectionNeedsBuild())) build("development");
 else console.error("No build: the selected tests use only the sources.");
 // `run` keeps vitest out of watch mode, whether or not the output is a terminal.
 const program = join(root, "node_modules", "vitest", "vitest.mjs");
