@@ -18,21 +18,22 @@ const sources = [
   { find: /^@hearsay\/lab\/crowds$/, replacement: `${packages}lab/src/crowds/index.ts` },
 ];
 
+const hasCoverage = process.argv.includes("--coverage");
+
 /**
- * Node.js imports the library and the simulator itself. Vitest's module runner reads each imported
- * name through a getter, which slows simulations down. Coverage needs that runner's source maps.
+ * Node.js imports the builds, the library and the simulator itself. Vitest's module runner would
+ * transform them first, and read each imported name through a getter. Coverage needs that runner's
+ * source maps.
  */
-const native = process.argv.includes("--coverage")
-  ? {}
-  : {
-      execArgv: [
-        "--enable-source-maps",
-        `--import=${new URL("./scripts/register-sources.mjs", import.meta.url).href}`,
-      ],
-      server: {
-        deps: { external: [/\/packages\/(?:hearsay|simulator)\/src\/.+(?<!\.test)\.ts$/] },
-      },
-    };
+const external = hasCoverage
+  ? []
+  : [
+      /\/packages\/[^/]+\/(?:build|dist)\//,
+      /\/packages\/(?:hearsay|simulator)\/src\/.+(?<!\.test)\.ts$/,
+    ];
+
+const hooks = new URL("./scripts/register-sources.mjs", import.meta.url).href;
+const compiling = hasCoverage ? {} : { execArgv: ["--enable-source-maps", `--import=${hooks}`] };
 
 /** In `packages/` and `checks/`. The rule for what is slow is in CONTRIBUTING.md. */
 const SLOW = "**/*.slow.test.ts";
@@ -54,7 +55,7 @@ const SOCKETS = [
 ].map((name) => `${name}.test.ts`);
 
 /** Folders of the adapters whose slow tests all run in virtual time. */
-const SIMULATED = "test|node-cron|rate-limit|sessions";
+const SIMULATED = "test|graphql|node-cron|rate-limit|sessions";
 
 /** Slow tests outside `interop/` with real sockets, processes or timers. */
 const PROCESSES = [
@@ -78,6 +79,8 @@ const METERED = ["maps/simulated/map-scale", "topics/simulated/subscribers"].map
   return `packages/hearsay/src/cluster/${name}.slow.test.ts`;
 });
 
+/** The only quick check that imports the sources, which the workers of `library` have loaded anyway. */
+const CALL_OPTIONS = "checks/rules/call-options.test.ts";
 const FUZZ_SEEDS = "fuzz/src/seeds.test.ts";
 const DRIVERS = "interop/postgres-drivers.test.ts";
 
@@ -96,11 +99,11 @@ function computing(groupOrder: number): Settings {
 }
 
 /**
- * Tests in real time wait most of the time, each file in a process with a network of its own. With
+ * Tests in real time wait most of the time, each worker in a process with a network of its own. With
  * more workers, they saturate two cores, and the clusters' timeouts expire.
  */
 function realTime(groupOrder: number, maxWorkers = sized(3, 2)): Settings {
-  return { ...bound, pool: networkPool, isolate: true, maxWorkers, sequence: { groupOrder } };
+  return { ...bound, pool: networkPool, maxWorkers, sequence: { groupOrder } };
 }
 
 /** A project that tests the built packages that users run. */
@@ -109,31 +112,25 @@ function onBuild(name: string, settings: Settings): TestProjectInlineConfigurati
 }
 
 function onSources(name: string, settings: Settings): TestProjectInlineConfiguration {
-  return mergeConfig(onBuild(name, settings), { resolve: { alias: sources }, test: native });
+  return mergeConfig(onBuild(name, settings), { resolve: { alias: sources }, test: compiling });
 }
 
 const quick = [
   onSources("library", {
     ...computing(0),
-    include: ["packages/*/src/**/*.test.ts"],
+    include: ["packages/*/src/**/*.test.ts", CALL_OPTIONS],
     exclude: [...exclude, SLOW, ...SOCKETS],
   }),
   onBuild("checks", {
     ...computing(0),
     include: ["checks/**/*.test.ts", FUZZ_SEEDS],
-    exclude: [...exclude, SLOW, ...SOCKETS],
+    exclude: [...exclude, SLOW, ...SOCKETS, CALL_OPTIONS],
   }),
-  onSources("sockets", {
-    ...realTime(1),
-    include: SOCKETS,
-    exclude: [...exclude, SLOW],
-    // A new process takes longer than most of these files, so a file gets the network of a finished one.
-    isolate: false,
-  }),
+  onSources("sockets", { ...realTime(1), include: SOCKETS, exclude: [...exclude, SLOW] }),
 ];
 
 /** Each of these files uses about a quarter of a core. */
-const interop = realTime(4, sized(4, 2));
+const interop = { ...realTime(4, sized(4, 2)), isolate: true };
 
 const slow = [
   onSources("slow", {
@@ -160,7 +157,7 @@ const slow = [
     include: [DRIVERS],
     globalSetup: "./interop/test/install-drivers.mjs",
   }),
-  onBuild("interop-busy", { ...realTime(5, 1), include: BUSY }),
+  onBuild("interop-busy", { ...realTime(5, 1), include: BUSY, isolate: true }),
 ];
 
 if (isNightly) {
@@ -169,6 +166,7 @@ if (isNightly) {
       ...realTime(6, 1),
       ...longBound,
       include: [NIGHTLY],
+      isolate: true,
       exclude: NOT_SOURCES,
     }),
   );
@@ -182,6 +180,7 @@ export default defineConfig(({ mode }) => ({
     // Each process loads the modules once, for all test files that it runs. That halves the CPU time.
     isolate: false,
     maxWorkers: "100%",
+    server: { deps: { external } },
     // With this variable, Node needs three times as long to start, and tests start many processes.
     env: { NODE_EXTRA_CA_CERTS: "" },
     // For `npm run coverage`.

@@ -10,7 +10,14 @@ import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 import { transformSync } from "rolldown/utils";
 
+/** A relative import of a source names its file, so the default search would only cost time. */
+const RELATIVE_SOURCE = /^\.\.?\/.+\.ts$/u;
+
 registerHooks({
+  resolve(specifier, context, nextResolve) {
+    if (!RELATIVE_SOURCE.test(specifier)) return nextResolve(specifier, context);
+    return { url: new URL(specifier, context.parentURL).href, shortCircuit: true };
+  },
   load(url, context, nextLoad) {
     if (!url.endsWith(".ts")) return nextLoad(url, context);
     return { format: "module", source: compile(url), shortCircuit: true };
