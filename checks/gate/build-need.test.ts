@@ -14,7 +14,7 @@ test.for([
 test.for([
   ["starts a process", "packages/hearsay/src/node/platform/signals.slow.test.ts"],
   ["starts a process through a helper", "packages/lab/src/replay/replay.test.ts"],
-  ["starts a thread", "packages/hearsay/src/node/platform/hostile.test.ts"],
+  ["starts a thread", "packages/hearsay/src/node/platform/hostile.slow.test.ts"],
   ["reads built files", "packages/agent/src/page/page-files.ts"],
   ["is outside the packages", "interop/handler.test.ts"],
 ] as const)("a file that %s needs a build", ([, file]) => {

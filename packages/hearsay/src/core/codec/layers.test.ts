@@ -95,8 +95,14 @@ describe("what a packet may cost", () => {
   });
 
   test("64 KB of nested compounds cost one drop", () => {
-    let packet = ping;
-    while (packet.length < 60_000) packet = compound(packet);
+    const headerSize = compoundHeaderSize(1);
+    const packet = new Uint8Array(15_000 * headerSize + ping.length);
+    let at = 0;
+    while (at < packet.length - ping.length) {
+      writeCompoundHeader([packet.length - at - headerSize], packet, at);
+      at += headerSize;
+    }
+    packet.set(ping, at);
     expect(read(packet)).toEqual(["drop tooDeep"]);
   });
 

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { afterEach, expect, test, vi } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { createGossip } from "../../entry/gossip.ts";
 import { createNode } from "../../entry/index.ts";
 import { VirtualCluster } from "../../entry/sim.ts";
@@ -39,7 +40,7 @@ test("a comment above a secret is refused, and never becomes a secret of its own
 
 test.each(["hex", "base64", "base64url"] as const)("random secrets in %s are not weak", (form) => {
   const weak: string[] = [];
-  for (let seed = 0; seed < 10_000; seed++) {
+  for (let seed = 0; seed < sized(1000, 10_000); seed++) {
     const random = createHash("sha256").update(String(seed)).digest().toString(form);
     weak.push(...[random, random.slice(0, 24)].filter((secret) => weaknessOf(secret)));
   }
