@@ -119,6 +119,10 @@ const OTHER_METHODS: Calls = {
   "VirtualCluster.createGossip": (_, options, cluster) => cluster.createGossip(named(options)),
   "VirtualCluster.launch": (_, options, cluster) => cluster.launch(named(options)),
   "VirtualCluster.form": (_, options) => new VirtualCluster().form(["b"], options),
+  "VirtualCluster.pause": (node, options, cluster) => cluster.pause(node, 1, options),
+  "World.pause": (_, options) =>
+    scenario().cluster("a").play().cluster.world.pause("a", 1, options),
+  "Scenario.pause": (_, options) => scenario().pause("a", 1, options),
   "VirtualCluster.run": (_, options) => new VirtualCluster().run(noop, options),
   "VirtualCluster.until": (_, options) => new VirtualCluster().until(() => true, options),
   "VirtualDeployment.roll": (_, options, cluster) =>

@@ -37,7 +37,7 @@ export { hearPassage } from "./time/passage.ts";
 export type { Passage } from "./time/passage.ts";
 export * from "./topology/index.ts";
 export type { TraceOptions } from "./world/trace.ts";
-export type { PauseOptions } from "./world/virtual-host.ts";
+export type { PauseOptions } from "./world/pause-options.ts";
 export type { WireMode } from "./network/udp.ts";
 export * from "./world/world.ts";
 export type { WorldEvent, WorldOptions, WorldSend } from "./world/world-options.ts";

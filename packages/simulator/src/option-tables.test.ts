@@ -8,10 +8,6 @@ const CALLS: Record<string, (unknown: object) => unknown> = {
   "VirtualCluster.network": (network) => new sim.VirtualCluster({ network }),
   "VirtualCluster.run": (unknown) => new sim.VirtualCluster().run(() => {}, unknown),
   "VirtualCluster.until": (unknown) => new sim.VirtualCluster().until(() => true, unknown),
-  "VirtualCluster.pause": (unknown) => {
-    const cluster = new sim.VirtualCluster();
-    cluster.pause(cluster.createNode({ name: "a" }), 1, unknown);
-  },
   World: (unknown) => new sim.World({ seed: 1, ...unknown }),
   "World.trace": (unknown) => new sim.World({ seed: 1, trace: { write() {}, ...unknown } }),
   "World.add": (unknown) => new sim.World({ seed: 1 }).add("a", { tenants: () => [], ...unknown }),

@@ -102,6 +102,9 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "resume d",
     "slow d 100ms",
   ),
+  usage("a pause during which all dials hang", "pause d for 30s with full-queue"),
+  usage("a crash that also removes the node's address, until a node starts there", "vanish d"),
+  usage("a proxy closes the node's connections, and refuses dials for a time", "proxy d down 2s"),
   usage("blocks the event loop repeatedly", "stall d for 500ms every 1s", "stall d off"),
   usage(
     "makes the wall clock jump, or the monotonic clock run fast or slow",
@@ -181,6 +184,7 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "unclog a",
   ),
   usage("a firewall", "block udp", "block tcp a b", "block udp a -> b", "unblock", "unblock udp"),
+  usage("a firewall that refuses dials, until `unblock`", "reject reset", "reject icmp a -> b"),
   usage("clears all faults, but does not restart crashed nodes", "calm"),
   usage(
     "advances time by a duration, or until all live nodes (or the given nodes) see exactly the live nodes",

@@ -17,7 +17,7 @@ const STREAM = 75;
 const WAITS_MS = [2000, 10_000, 45_000] as const;
 
 /** Selects the incoming links of one node, its outgoing links, or both. */
-function linksOfOne(planned: PlannedNodes, rng: Rng): string {
+export function linksOfOne(planned: PlannedNodes, rng: Rng): string {
   const name = planned.one(planned.all);
   const others = planned.all.filter((other) => other !== name).join(" ");
   return others === ""

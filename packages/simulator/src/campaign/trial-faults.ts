@@ -5,7 +5,8 @@
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Fault } from "./fault.ts";
 import { FAULTS } from "./faults.ts";
-import { PARTIAL_FAULTS } from "./partial-faults.ts";
+import { linksOfOne, PARTIAL_FAULTS } from "./partial-faults.ts";
+import { pickOne } from "./planning.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
 import type { PlannedNodes } from "./planned-nodes.ts";
 
@@ -43,15 +44,17 @@ const clock: Fault = {
 };
 
 /** Only one node is dead at a time, so that the other nodes still have its data. */
-const crash: Fault = {
-  name: "crash",
-  commands: (planned) => {
-    if (planned.live.length < 2 || planned.dead.length > 0) return [];
-    const name = planned.one(planned.live);
-    planned.set(name, "dead");
-    return [`kill ${name}`];
-  },
-};
+function crashWith(name: string, verb: string): Fault {
+  return {
+    name,
+    commands: (planned) => {
+      if (planned.live.length < 2 || planned.dead.length > 0) return [];
+      const victim = planned.one(planned.live);
+      planned.set(victim, "dead");
+      return [`${verb} ${victim}`];
+    },
+  };
+}
 
 const restart: Fault = {
   name: "restart",
@@ -99,7 +102,7 @@ const USUAL: readonly Fault[] = [
   ...[...FAULTS, ...RARE_FAULTS].filter(({ name }) => OF_THE_NETWORK.has(name)),
   ...FAULTS.filter(({ name }) => OF_PROCESSES.has(name)),
   clock,
-  crash,
+  crashWith("crash", "kill"),
   restart,
   leave,
   newcomer,
@@ -118,7 +121,37 @@ const DESTRUCTIVE: readonly Fault[] = [
   ...FAULTS.filter(({ name }) => name === "corrupt"),
 ];
 
-const ALL: readonly Fault[] = [...USUAL, ...DESTRUCTIVE, ...PARTIAL_FAULTS];
+/** The outages range from less than a probe interval to more than a suspicion timeout. */
+const OUTAGES_MS = [200, 2000, 30_000] as const;
+
+/** Faults of hosts and their firewalls. They are opt-in, so that each seed keeps its default plan. */
+const OF_HOSTS: readonly Fault[] = [
+  crashWith("vanish", "vanish"),
+  {
+    name: "reject",
+    commands: (planned, rng) => {
+      if (rng.below(3) === 0) return ["unblock"];
+      return [`reject ${pickOne(["reset", "icmp"], rng)} ${linksOfOne(planned, rng)}`];
+    },
+  },
+  {
+    name: "proxy",
+    commands: (planned, rng) => [
+      `proxy ${planned.one(planned.all)} down ${pickOne(OUTAGES_MS, rng)}ms`,
+    ],
+  },
+  {
+    name: "fullAcceptQueue",
+    commands: (planned, rng) => {
+      if (planned.live.length === 0) return [];
+      return [
+        `pause ${planned.one(planned.live)} for ${pickOne(OUTAGES_MS, rng)}ms with full-queue`,
+      ];
+    },
+  },
+];
+
+const ALL: readonly Fault[] = [...USUAL, ...DESTRUCTIVE, ...PARTIAL_FAULTS, ...OF_HOSTS];
 
 /** The names of all faults that a trial can inject. */
 export const TRIAL_FAULTS: readonly string[] = ALL.map(({ name }) => name);

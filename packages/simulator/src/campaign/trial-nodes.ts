@@ -55,6 +55,8 @@ export class TrialNodes {
         for (const name of command.names) await this.#add(name, line);
         return;
       case "kill":
+      case "vanish":
+      case "proxy":
       case "restart":
       case "leave":
       case "pause":
@@ -101,6 +103,10 @@ export class TrialNodes {
     switch (command.type) {
       case "kill":
         return cluster.kill(name);
+      case "vanish":
+        return cluster.vanish(name);
+      case "proxy":
+        return cluster.restartProxy(name, command.forMs);
       case "restart":
         await cluster.restart(name);
         return;
@@ -112,7 +118,9 @@ export class TrialNodes {
         return;
       }
       case "pause":
-        return cluster.pause(name, command.forMs);
+        return cluster.pause(name, command.forMs, {
+          fullAcceptQueue: command.fullAcceptQueue === true,
+        });
       case "resume":
         return cluster.resume(name);
       case "slow":
@@ -154,6 +162,8 @@ type NodeFault =
       {
         type:
           | "kill"
+          | "vanish"
+          | "proxy"
           | "restart"
           | "leave"
           | "pause"

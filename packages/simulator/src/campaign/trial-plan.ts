@@ -24,8 +24,9 @@ export interface TrialPlanOptions {
   readonly nodes?: readonly [least: number, most: number];
   /**
    * The names of the faults that may occur, from `TRIAL_FAULTS`. Add `damagedFiles`, `powerFailure`
-   * and `corrupt` if your program must survive them.
-   * @default all faults that do not destroy data
+   * and `corrupt`, which destroy data, if your program must survive them. `vanish`, `reject`, `proxy`
+   * and `fullAcceptQueue` also occur only if you name them.
+   * @default all other faults
    */
   readonly faults?: readonly string[];
 }

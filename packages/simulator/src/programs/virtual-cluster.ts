@@ -36,7 +36,7 @@ import { rngOfSeed } from "../time/seed.ts";
 import { Fleet } from "../world/fleet.ts";
 import type { WorldLinks } from "../world/world-links.ts";
 import { EventLoop } from "../world/event-loop.ts";
-import type { PauseOptions } from "../world/virtual-host.ts";
+import type { PauseOptions } from "../world/pause-options.ts";
 import { optionNames } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
 import { bindTo } from "./globals/bound-node.ts";

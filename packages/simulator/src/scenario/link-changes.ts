@@ -31,6 +31,7 @@ const LINK_CHANGES: ReadonlySet<ScenarioCommand["type"]> = new Set<LinkChange["t
   "clog",
   "unclog",
   "block",
+  "reject",
   "unblock",
 ]);
 
@@ -83,6 +84,8 @@ export function changeLinks(command: LinkChange, links: WorldLinks): void {
       return links.unclog(command.place);
     case "block":
       return links.block(command.protocol, command.place);
+    case "reject":
+      return links.reject(command.answer, command.place);
     case "unblock":
       return links.unblock(command.protocol, command.place);
     default:

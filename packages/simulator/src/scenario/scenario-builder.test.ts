@@ -107,6 +107,7 @@ test("the methods write the commands of files", () => {
     .clog("n1 -> n2", "2s")
     .unclog()
     .block("udp", "n1")
+    .reject("reset", "n1")
     .unblock()
     .calm()
     .run(1500)
@@ -161,6 +162,7 @@ corrupt 7%
 clog n1 -> n2 for 2s
 unclog
 block udp n1
+reject reset n1
 unblock
 calm
 run 1500ms

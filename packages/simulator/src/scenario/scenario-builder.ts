@@ -17,7 +17,9 @@
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Latency } from "../network/distributions.ts";
-import type { Protocol } from "../network/place.ts";
+import type { Protocol, Rejection } from "../network/place.ts";
+import { fillsAcceptQueue } from "../world/pause-options.ts";
+import type { PauseOptions } from "../world/pause-options.ts";
 import { optionNames } from "../option-tables.ts";
 import { forTime, jumpText, namesText, shareWord, timeText } from "./scenario-arguments.ts";
 import type { Names, Share, Time } from "./scenario-arguments.ts";
@@ -126,6 +128,16 @@ export class Scenario {
     return this.#append("kill", namesText(names));
   }
 
+  /** Kills nodes and removes their addresses, as the end of a container does. */
+  vanish(names: Names): this {
+    return this.#append("vanish", namesText(names));
+  }
+
+  /** Restarts a TCP proxy in front of each node, which refuses dials for the given time. */
+  proxy(names: Names, time: Time): this {
+    return this.#append("proxy", namesText(names), "down", timeText(time));
+  }
+
   /** Restarts killed nodes, with or without the data that their application stored. */
   restart(
     names: Names,
@@ -156,8 +168,9 @@ export class Scenario {
   }
 
   /** Pauses nodes for the given time, or until `resume`. */
-  pause(names: Names, time?: Time): this {
-    return this.#append("pause", namesText(names), forTime(time));
+  pause(names: Names, time?: Time, options: PauseOptions = {}): this {
+    const queue = fillsAcceptQueue(options) ? "with full-queue" : undefined;
+    return this.#append("pause", namesText(names), forTime(time), queue);
   }
 
   /** Resumes paused nodes. */
@@ -314,7 +327,12 @@ export class Scenario {
     return this.#append("block", protocol, place);
   }
 
-  /** Undoes `block`. */
+  /** Rejects all traffic, as a firewall does that answers with a TCP reset or an ICMP error. */
+  reject(answer: Rejection, place?: string): this {
+    return this.#append("reject", answer, place);
+  }
+
+  /** Undoes `block` and `reject`. */
   unblock(protocol?: Protocol, place?: string): this {
     return this.#append("unblock", protocol, place);
   }

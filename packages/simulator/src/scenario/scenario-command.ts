@@ -14,7 +14,7 @@ import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 import type { KindLabel } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type { Latency } from "../network/distributions.ts";
 import type { Memory } from "../world/node-spec.ts";
-import type { Place, Protocol } from "../network/place.ts";
+import type { Place, Protocol, Rejection } from "../network/place.ts";
 import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
 export type ScenarioCommand =
@@ -56,7 +56,9 @@ export interface ClusterCommand {
 
 /** A command that changes nodes or injects faults into them. */
 export type NodeCommand =
-  | { readonly type: "leave" | "kill" | "resume"; readonly names: readonly string[] }
+  | { readonly type: "leave" | "kill" | "vanish" | "resume"; readonly names: readonly string[] }
+  /** Restarts a TCP proxy in front of each node, which is down for `forMs`. */
+  | { readonly type: "proxy"; readonly names: readonly string[]; readonly forMs: number }
   /** Sets keys of the map. */
   | { readonly type: "set"; readonly name: string; readonly entries: ReadonlyMap<string, string> }
   /** Deletes keys of the map. */
@@ -109,6 +111,8 @@ export type NodeCommand =
       readonly names: readonly string[];
       /** @default until `resume` */
       readonly forMs?: number | undefined;
+      /** Whether all dials hang. */
+      readonly fullAcceptQueue?: boolean;
     }
   /** Each input takes `ms`. 0 restores the normal speed. */
   | { readonly type: "slow"; readonly names: readonly string[]; readonly ms: number }
@@ -195,7 +199,8 @@ export type LinkCommand =
     }
   | { readonly type: "unclog"; readonly place: Place }
   | { readonly type: "block"; readonly protocol: Protocol; readonly place: Place }
-  /** Undoes `block`. Without a protocol, it applies to both UDP and TCP. */
+  | { readonly type: "reject"; readonly answer: Rejection; readonly place: Place }
+  /** Undoes `block` and `reject`. Without a protocol, it applies to both UDP and TCP. */
   | {
       readonly type: "unblock";
       readonly protocol?: Protocol | undefined;

@@ -56,10 +56,16 @@ function applyToNode(
       return cluster.join(name, command.via);
     case "kill":
       return world.crash(name);
+    case "vanish":
+      return world.vanish(name);
+    case "proxy":
+      return world.restartProxy(name, command.forMs);
     case "restart":
       return world.restart(name, command.at, command.memory);
     case "pause":
-      return world.pause(name, command.forMs);
+      return world.pause(name, command.forMs, {
+        fullAcceptQueue: command.fullAcceptQueue === true,
+      });
     case "resume":
       return world.resume(name);
     case "slow":

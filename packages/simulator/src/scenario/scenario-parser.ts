@@ -11,6 +11,7 @@
  *     loss 10% · latency a -> b 50ms · jitter 50ms · bandwidth 1mbit · mtu a -> b 1200
  *     duplicate 5% · replay 10% · corrupt 2% · line a 512kbit queue 400ms
  *     silence a · blackhole a 1400 · flap a for 10s every 20s · stall a for 500ms every 1s
+ *     vanish d · proxy d down 2s · pause d with full-queue · reject reset a · reject icmp
  *     clog a -> b for 2s · unclog · block udp · unblock · renew · calm
  *     run 1500ms · run until agreed max 10s · run until agreed among a b max 10s
  *     publish a · set a x=1 · delete a x · tell a
@@ -59,8 +60,8 @@ const KEY_ACTS: ReadonlySet<string> = new Set(["install", "use", "remove", "only
 /** The first words of all commands. */
 export const VERBS: readonly string[] = (
   "add aggregates agree bandwidth blackhole block bridge calm clock clog cluster corrupt counts cut delete drift duplicate flap isolate " +
-  "jitter join judgements keys kill label latency leave line loss maps members mtu nat partition pause publish renew repair " +
-  "replay restart resume ring run set silence slow stall state tags tell topics unblock unclog version"
+  "jitter join judgements keys kill label latency leave line loss maps members mtu nat partition pause proxy publish reject renew repair " +
+  "replay restart resume ring run set silence slow stall state tags tell topics unblock unclog vanish version"
 ).split(" ");
 
 /** @throws ScenarioError */
@@ -165,6 +166,7 @@ function nodeCommand(tokens: Tokens): NodeCommand | undefined {
   switch (verb) {
     case "leave":
     case "kill":
+    case "vanish":
     case "resume":
     case "publish":
     case "tell":
@@ -209,8 +211,20 @@ function nodeCommand(tokens: Tokens): NodeCommand | undefined {
       return { type: verb, name, tags: tokens.settings(all.slice(1)) };
     }
     case "pause": {
-      const [rest, time] = tokens.clause(all, "for");
-      return { type: verb, names: tokens.names(rest), forMs: optionalDuration(tokens, time) };
+      const isFull = all.at(-2) === "with" && all.at(-1) === "full-queue";
+      const [rest, time] = tokens.clause(isFull ? all.slice(0, -2) : all, "for");
+      const forMs = optionalDuration(tokens, time);
+      return {
+        type: verb,
+        names: tokens.names(rest),
+        forMs,
+        ...(isFull && { fullAcceptQueue: true }),
+      };
+    }
+    case "proxy": {
+      const [rest, time] = tokens.clause(all, "down");
+      tokens.expect(time !== undefined, "proxy a down 2s");
+      return { type: verb, names: tokens.names(rest), forMs: tokens.duration(time) };
     }
     case "slow": {
       const ms = tokens.duration(all.at(-1));
@@ -321,6 +335,11 @@ function linkCommand(tokens: Tokens): LinkCommand | undefined {
       return { type: verb, place: tokens.place(all) };
     case "block":
       return { type: verb, protocol: protocol(tokens), place: tokens.place(all.slice(1)) };
+    case "reject": {
+      const [answer, ...place] = all;
+      tokens.expect(answer === "reset" || answer === "icmp", "reject reset or reject icmp");
+      return { type: verb, answer, place: tokens.place(place) };
+    }
     case "unblock":
       if (all.length === 0) return { type: verb, protocol: undefined, place: tokens.place([]) };
       return { type: verb, protocol: protocol(tokens), place: tokens.place(all.slice(1)) };

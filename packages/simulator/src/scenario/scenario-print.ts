@@ -36,6 +36,7 @@ function tokens(command: ScenarioCommand): string[] {
       return [type];
     case "leave":
     case "kill":
+    case "vanish":
     case "publish":
     case "tell":
     case "resume":
@@ -67,7 +68,16 @@ function tokens(command: ScenarioCommand): string[] {
     case "tags":
       return [type, command.name, ...settingsTokens(command.tags)];
     case "pause":
-      return [type, namesText(command.names), forText(command.forMs)];
+      return [
+        type,
+        namesText(command.names),
+        forText(command.forMs),
+        command.fullAcceptQueue === true ? "with full-queue" : "",
+      ];
+    case "proxy":
+      return [type, namesText(command.names), "down", durationText(command.forMs)];
+    case "reject":
+      return [type, command.answer, placeText(command.place)];
     case "slow":
       return [type, namesText(command.names), durationText(command.ms)];
     case "stall":

@@ -16,27 +16,13 @@ import type { Address, Instant, Rng, StreamId } from "../../../hearsay/src/core/
 import type { Socket, TcpHost } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
 import type { Datagram, UdpHost } from "../network/udp.ts";
-import { optionNames } from "../option-tables.ts";
-import type { OptionNames } from "../option-tables.ts";
 import { checkCycle } from "../time/cycle.ts";
 import type { Due } from "../time/timeline.ts";
 import { EventLoop } from "./event-loop.ts";
 import type { LoopOptions, LoopSurroundings } from "./event-loop.ts";
 import { HostClock, MAX_DRIFT } from "./host-clock.ts";
-
-/** Options of `pause`. */
-export interface PauseOptions {
-  /**
-   * Whether the accept queue is full from the start, so that all dials hang. Otherwise the first
-   * 512 dials connect.
-   * @default false
-   */
-  readonly fullAcceptQueue?: boolean;
-}
-
-export const PAUSE_OPTIONS: OptionNames<PauseOptions> = optionNames<PauseOptions>({
-  fullAcceptQueue: "true or false",
-});
+import { fillsAcceptQueue } from "./pause-options.ts";
+import type { PauseOptions } from "./pause-options.ts";
 
 /** How long a killed container refuses dials before its network namespace is removed. */
 const TEARDOWN_MS = 50;
@@ -159,15 +145,10 @@ export class VirtualHost implements UdpHost, TcpHost {
 
   /** Pauses the process, as SIGSTOP does. @throws HearsayError `ERR_OPTION` */
   pause(options: PauseOptions = {}): void {
-    PAUSE_OPTIONS.resolve(options);
-    const { fullAcceptQueue = false } = options;
-    if (typeof fullAcceptQueue !== "boolean") {
-      throw optionError("fullAcceptQueue", "true or false", fullAcceptQueue);
-    }
+    this.#loop.pause(fillsAcceptQueue(options));
     this.#around.counts.pauses++;
     this.#pauses++;
     this.#pausedAt = this.now;
-    this.#loop.pause(fullAcceptQueue);
   }
 
   /** Resumes a paused process, as SIGCONT does. */

@@ -45,7 +45,7 @@ import type { MachineSurroundings } from "./hosted-machine.ts";
 import type { NodeCounts } from "./node-counts.ts";
 import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts";
 import { Trace } from "./trace.ts";
-import type { PauseOptions } from "./virtual-host.ts";
+import type { PauseOptions } from "./pause-options.ts";
 import type { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
 import { checkLiteral } from "../option-tables.ts";
