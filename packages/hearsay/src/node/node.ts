@@ -268,7 +268,7 @@ export class HearsayNode<Metadata = unknown> {
    */
   close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
     this.#onCall?.("close");
-    return this.#life.calls.run(async () => {
+    return this.#life.calls.runClose(async () => {
       const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options, CLOSE_NAMES);
       NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
       await abortable(
@@ -317,7 +317,7 @@ export class HearsayNode<Metadata = unknown> {
    */
   addPendingCall(): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
-    void this.#life.calls.run(() => promise);
+    void this.#life.calls.runClose(() => promise);
     return resolve;
   }
 
@@ -356,10 +356,9 @@ export class HearsayNode<Metadata = unknown> {
    */
   stop(options: AbortOptions = {}): Promise<void> {
     this.#onCall?.("stop");
-    return this.#life.calls.abortable(
-      () => this.#life.calls.detached(() => this.#life.shutdown.stop()),
-      options,
-    );
+    const { calls, shutdown } = this.#life;
+    const stop = (): Promise<void> => calls.detached(() => shutdown.stop());
+    return calls.runClose(() => abortable(stop, checkOptions(options, ONLY_SIGNAL)), options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

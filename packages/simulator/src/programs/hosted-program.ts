@@ -16,6 +16,7 @@ import { addressOfIndex } from "../network/address-book.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import type { Fleet } from "../world/fleet.ts";
 import type { VirtualHost } from "../world/virtual-host.ts";
+import { runAs } from "./callers.ts";
 import { ProcessGlobals, runIn } from "./globals/virtual-globals.ts";
 import type { LatestNode } from "./latest-node.ts";
 import { VirtualDisk } from "./virtual-disk.ts";
@@ -40,11 +41,8 @@ export class HostedProgram {
   readonly disk: VirtualDisk;
   /** The node of the latest process, or `undefined` until that process has created a node. */
   latest: LatestNode | undefined;
-  /**
-   * The gossip node of the latest process, if the process has created one. The reference is weak,
-   * so that a closed node can be garbage-collected.
-   */
-  gossip: WeakRef<{ stop(): Promise<void> }> | undefined;
+  /** Whether the latest process has created a gossip node. */
+  runsGossip = false;
   readonly #fleet: Fleet;
   #globals: ProcessGlobals | undefined;
   #nextPort = FIRST_FREE_PORT;
@@ -70,12 +68,19 @@ export class HostedProgram {
     this.kill();
     const startsAt = (STARTUP_MS + rng.below(STARTUP_MS)) * (1 << rng.below(MAX_DOUBLINGS));
     this.latest = undefined;
-    this.gossip = undefined;
-    if (virtual === undefined) return this.host.boot({ startsAt });
-    const loop = this.host.boot({ startsAt, enter: (task) => runIn(globals, task) });
-    const globals: ProcessGlobals = new ProcessGlobals(loop, virtual.rng, virtual.nodes);
+    this.runsGossip = false;
+    const loop: EventLoop = this.host.boot({
+      startsAt,
+      enter: (task) => runAs(loop, globals === undefined ? task : () => runIn(globals, task)),
+    });
+    const globals = virtual && new ProcessGlobals(loop, virtual.rng, virtual.nodes);
     this.#globals = globals;
     return loop;
+  }
+
+  /** Runs a task as code of the latest process. */
+  enter<T>(task: () => T): T {
+    return runAs(this.host.loop, () => runIn(this.#globals, task));
   }
 
   kill(): void {

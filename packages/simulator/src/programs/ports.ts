@@ -1,5 +1,5 @@
 /**
- * The platform of a node on a simulated host.
+ * The platform of a node on a simulated host, except for its clock (process-clock.ts).
  * @module
  */
 import {
@@ -27,10 +27,9 @@ export function virtualPorts(
   processId: number,
   fleet: Fleet,
   onClosed: () => void,
-): Ports {
+): Omit<Ports, "clock"> {
   const nonces = new CountedNonces(processId);
   return {
-    clock: loop,
     rng,
     resolver: resolverOf(fleet),
     advertisable: (bound) => bound,

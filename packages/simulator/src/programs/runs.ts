@@ -9,6 +9,7 @@
 import { HearsayError, later } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Timeline } from "../time/timeline.ts";
+import { runAs } from "./callers.ts";
 import { runIn } from "./globals/virtual-globals.ts";
 import { HostTurns } from "./host-turns.ts";
 
@@ -65,7 +66,9 @@ export class Runs {
       if (this.#turns !== undefined) return;
       // Create the channel outside all processes, because the test's own timers run in its context,
       // even if a virtual machine started the wait.
-      this.#turns = runIn(undefined, () => new HostTurns(() => this.#turn()));
+      this.#turns = runAs(undefined, () =>
+        runIn(undefined, () => new HostTurns(() => this.#turn())),
+      );
       this.#turns.request();
     });
   }

@@ -40,11 +40,11 @@ import type { PauseOptions } from "../world/pause-options.ts";
 import { optionNames } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
 import { bindTo } from "./globals/bound-node.ts";
-import { installGlobals, runIn } from "./globals/virtual-globals.ts";
-import type { ProcessGlobals } from "./globals/virtual-globals.ts";
+import { installGlobals } from "./globals/virtual-globals.ts";
 import { HostedProgram } from "./hosted-program.ts";
 import { LatestNode } from "./latest-node.ts";
 import { virtualPorts } from "./ports.ts";
+import { ProcessClock } from "./process-clock.ts";
 import { Runs } from "./runs.ts";
 import { ClusterTranscript } from "./cluster-transcript.ts";
 import { msOf, signedMsOf } from "./times.ts";
@@ -66,6 +66,7 @@ export interface VirtualClusterOptions {
   readonly wallMs?: number;
   /**
    * Creates each node on its virtual platform. Use it to run nodes of another release of hearsay.
+   * If a node of 0.9 or earlier is killed, the test's calls of that node stay pending.
    * @default a node of this release
    */
   readonly makeNode?: MakeNode;
@@ -353,9 +354,9 @@ export class VirtualCluster {
    *   not created its node yet
    */
   node(name: string): HearsayNode {
-    const { latest, gossip } = this.#hostedOf(name);
-    if (latest !== undefined) return latest.node;
-    if (gossip !== undefined) throw runsGossip(name);
+    const hosted = this.#hostedOf(name);
+    if (hosted.latest !== undefined) return hosted.latest.node;
+    if (hosted.runsGossip) throw runsGossip(name);
     const message = `the program on ${name} has not created a node: let time pass first, with sleep() or until()`;
     throw new HearsayError("ERR_STATE", message);
   }
@@ -367,15 +368,15 @@ export class VirtualCluster {
   }
 
   /**
-   * Kills a node's process, as `kill -9` does. The node's pending promises reject with `ERR_STATE`,
-   * and its program stops. The other nodes detect the crash by timeouts, unless their discovery
-   * provider reports it.
+   * Kills a node's process, as `kill -9` does. Its program runs no more code, not even `finally`
+   * blocks or listeners, while the test's own calls of the node reject with `ERR_STATE`. The other
+   * nodes detect the crash by timeouts, unless their discovery provider reports it.
    */
   async kill(target: NodeOrName): Promise<void> {
     const hosted = this.#hostedOf(target);
     this.#transcript.log("test", `kill ${hosted.host.name}`);
     this.#watchers.get(hosted.host.name)?.killed();
-    this.#kill(hosted);
+    hosted.kill();
   }
 
   /**
@@ -410,7 +411,7 @@ export class VirtualCluster {
   async restart(target: NodeOrName): Promise<HearsayNode> {
     const hosted = this.#hostedOf(target);
     const { name, alive } = hosted.host;
-    if (hosted.gossip !== undefined) throw runsGossip(name);
+    if (hosted.runsGossip) throw runsGossip(name);
     const launch = this.#launches.get(name) as Launch;
     if (alive) await this.kill(name);
     this.#transcript.log("test", `restart ${name}`);
@@ -625,9 +626,9 @@ export class VirtualCluster {
     const { host, globals } = hosted;
     const provider = { ...this.#registry.providerFor(host.name), isRegistry: false };
     const virtual = withProvider(options, () => provider);
-    const gossip = runIn(globals, () => new GossipNode(virtual, this.#portsOf(hosted, noop)));
+    const gossip = hosted.enter(() => new GossipNode(virtual, this.#portsOf(hosted, noop)));
     if (globals !== undefined) bindTo(globals, gossip);
-    hosted.gossip = new WeakRef(gossip);
+    hosted.runsGossip = true;
     this.#machines.set(gossip, host.name);
     return gossip;
   }
@@ -636,16 +637,23 @@ export class VirtualCluster {
     const { loop } = hosted.host;
     return {
       ...virtualPorts(hosted, loop, this.#rng.fork(), ++this.#nodesMade, this.#fleet, onClosed),
+      clock: new ProcessClock(loop, (task) => this.#afterPromises(task)),
       // An exception from a handler fails the test, unless the application listens for such errors.
       unheard: ({ cause }) => this.#runs.fail(cause),
     };
   }
 
+  /** Runs a task at the current virtual time when no microtask is left, even outside `run`. */
+  #afterPromises(task: () => void): void {
+    const turn = (): Promise<void> => new Promise((done) => this.#testLoop.afterIo(done));
+    void this.#runs.run(turn, 0).then(task, task);
+  }
+
   /** Creates a node in the latest process of a machine. */
   #nodeOn(hosted: HostedProgram, options: NodeOptions, resolved: ResolvedNodeOptions): HearsayNode {
-    const { host, globals } = hosted;
+    const { host } = hosted;
     const ports: Ports = this.#portsOf(hosted, () => latest.release());
-    const node = this.#construct(globals, options, resolved, ports);
+    const node = this.#construct(hosted, options, resolved, ports);
     // Adapters use no random numbers, so sharing the generator does not change a run.
     Object.defineProperty(node, PLATFORM, { value: new VirtualPlatform(host.loop, ports.rng) });
     const latest = new LatestNode(
@@ -663,12 +671,13 @@ export class VirtualCluster {
    * would keep the resolved options in memory.
    */
   #construct(
-    globals: ProcessGlobals | undefined,
+    hosted: HostedProgram,
     options: NodeOptions,
     resolved: ResolvedNodeOptions,
     ports: Ports,
   ): HearsayNode {
-    return runIn(globals, () => {
+    const { globals } = hosted;
+    return hosted.enter(() => {
       // A node of another release needs the virtual provider too.
       const { discovery } = resolved;
       const given = typeof options.discovery === "string" ? { ...options, discovery } : options;
@@ -679,27 +688,22 @@ export class VirtualCluster {
   }
 
   /** Runs the code of an application until it returns or its process is killed. */
-  #execute({ host: { loop }, globals }: HostedProgram, code: () => unknown): void {
-    runIn(globals, async () => code()).catch((error: unknown) => {
-      if (!loop.isEnded) this.#runs.fail(error);
-    });
-  }
-
-  #kill(hosted: HostedProgram): void {
-    const node = hosted.gossip?.deref() ?? hosted.latest?.node;
-    hosted.kill();
-    // The process is already dead, so this call only settles the node's pending promises. The
-    // cluster does not need to wait for it.
-    node?.stop().catch((error: unknown) => this.#runs.fail(error));
+  #execute(hosted: HostedProgram, code: () => unknown): void {
+    const { loop } = hosted.host;
+    hosted
+      .enter(async () => code())
+      .catch((error: unknown) => {
+        if (!loop.isEnded) this.#runs.fail(error);
+      });
   }
 
   async #close(): Promise<void> {
     try {
       for (const hosted of this.#hosted.values()) {
-        if (!hosted.host.loop.isEnded) this.#kill(hosted);
+        if (!hosted.host.loop.isEnded) hosted.kill();
       }
-      // Let the programs handle the rejections of their nodes before the globals are restored, so
-      // that their handlers do not start real timers.
+      // Let the promises that are already resolved continue before the globals are restored, so that
+      // they start no real timers.
       await this.sleep(1);
     } finally {
       this.#restoreGlobals?.();

@@ -97,10 +97,7 @@ export class VirtualDisk {
     this.delayMs = 1;
   }
 
-  /**
-   * @internal Interrupts the accesses of a process that has exited, so that no promise stays
-   * pending.
-   */
+  /** @internal Interrupts the accesses of a process that has exited. */
   release(user: DiskUser): void {
     for (const [end, owner] of this.#open) if (owner === user) end();
   }
@@ -111,21 +108,18 @@ export class VirtualDisk {
     return {
       isExclusive: true,
       maps: () => {
-        return this.#access(user, [], () => {
+        return this.#access(user, () => {
           const own = this.files.filter((path) => path.startsWith(prefix));
           return own.map((path) => path.slice(prefix.length)).toSorted();
         });
       },
-      read: (map) => this.#access(user, undefined, () => this.#files.get(prefix + map)?.slice()),
+      read: (map) => this.#access(user, () => this.#files.get(prefix + map)?.slice()),
       readPrevious: (map) => {
-        return this.#access(user, undefined, () =>
-          this.#files.get(previousOf(prefix + map))?.slice(),
-        );
+        return this.#access(user, () => this.#files.get(previousOf(prefix + map))?.slice());
       },
       write: (map, pieces) => {
-        if (user.isEnded) return Promise.resolve();
         const bytes = joined(pieces);
-        return this.#access(user, undefined, () => {
+        return this.#access(user, () => {
           if (this.isFull) throw new Error("ENOSPC: no space left on the virtual disk");
           const previous = this.#files.get(prefix + map);
           if (previous !== undefined) this.#files.set(previousOf(prefix + map), previous);
@@ -133,7 +127,6 @@ export class VirtualDisk {
         });
       },
       appendSegment: (map, length, pieces) => {
-        if (user.isEnded) return Promise.resolve(true);
         const bytes = joined(pieces);
         const append = (part: Uint8Array): boolean => {
           const old = this.#files.get(prefix + map);
@@ -144,13 +137,13 @@ export class VirtualDisk {
           if (this.isFull) throw new Error("ENOSPC: no space left on the virtual disk");
           return append(bytes);
         };
-        return this.#access(user, true, act, () => {
+        return this.#access(user, act, () => {
           if (!this.isFull && !this.isDenied)
             append(bytes.subarray(0, this.#rng.below(bytes.length + 1)));
         });
       },
       delete: (map) => {
-        return this.#access(user, undefined, () => {
+        return this.#access(user, () => {
           for (const path of [prefix + map, previousOf(prefix + map)]) {
             this.#files.delete(path);
             this.#former.delete(path);
@@ -159,7 +152,7 @@ export class VirtualDisk {
       },
       setAside: (map) => {
         const aside = `damaged/${prefix}${map}`;
-        return this.#access(user, aside, () => {
+        return this.#access(user, () => {
           const bytes = this.#files.get(prefix + map);
           if (bytes !== undefined) this.#put(aside, bytes);
           this.#files.delete(prefix + map);
@@ -176,16 +169,15 @@ export class VirtualDisk {
   }
 
   /**
-   * Performs `act` after the disk's delay. If the process exits first, the promise resolves with
-   * `ended`, and `interrupt` applies the partial effect of the unfinished access.
+   * Performs `act` after the disk's delay. If the process exits first, the promise stays pending,
+   * and `interrupt` applies the partial effect of the unfinished access.
    */
-  #access<T>(user: DiskUser, ended: T, act: () => T, interrupt?: () => void): Promise<T> {
-    if (user.isEnded) return Promise.resolve(ended);
+  #access<T>(user: DiskUser, act: () => T, interrupt?: () => void): Promise<T> {
     return new Promise((resolve, reject) => {
+      if (user.isEnded) return;
       const end = (): void => {
         this.#open.delete(end);
         interrupt?.();
-        resolve(ended);
       };
       this.#open.set(end, user);
       const task = (): void => {

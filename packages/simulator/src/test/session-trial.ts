@@ -91,7 +91,6 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
         return withBreaks(ports.transport(...where), breakable);
       };
       const node = new HearsayNode(resolveNodeOptions(options), { ...ports, transport });
-      clocks.set(node, ports.clock);
       return node;
     },
     program: (node, platform) => {
@@ -139,7 +138,6 @@ async function settle(cluster: VirtualCluster, history: SessionHistory): Promise
 
 /** Nodes whose `close` has ended without a trouble, and not by a kill. */
 const closed = new WeakSet<HearsayNode>();
-const clocks = new WeakMap<HearsayNode, Ports["clock"]>();
 
 const UNCONFIRMED = /^channel values: (\S+) has not confirmed the last (\d+) /u;
 
@@ -229,7 +227,7 @@ async function talk(talker: Talker): Promise<void> {
     if (!talker.mayEnd || platform.random() > 0.01 || step > 40) continue;
     tally.endings++;
     await node.close();
-    if (isClean && clocks.get(node)?.isEnded !== true) closed.add(node);
+    if (isClean) closed.add(node);
     return;
   }
 }

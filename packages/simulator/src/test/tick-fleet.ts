@@ -38,7 +38,6 @@ export class TickFleet {
   readonly troubles: Set<string> = new Set();
   readonly #refused = new Set<string>();
   readonly #ending = new Set<string>();
-  readonly #killed = new WeakSet<HearsayNode>();
   readonly #periodMs: number;
 
   constructor(options: VirtualClusterOptions, periodMs = 2000) {
@@ -69,8 +68,6 @@ export class TickFleet {
       return cluster.launch({ name, ...found, ...options }, async (node, platform) => {
         if (behind !== undefined) cluster.stepClock(name, `-${behind}`);
         node.on("trouble", ({ error }) => {
-          // The simulator stops a killed node, which then reports its waiting calls. A real one cannot.
-          if (this.#killed.has(node)) return;
           this.troubles.add(error.code);
           if (error.code !== "ERR_TICK_SKIPPED") return;
           for (const key of error.received as string[]) this.skipped.add(key);
@@ -99,9 +96,7 @@ export class TickFleet {
     const { cluster } = this;
     const end = async (name: string): Promise<void> => {
       this.#ending.add(name);
-      const node = cluster.node(name);
-      if (how === "close") await node.close();
-      this.#killed.add(node);
+      if (how === "close") await cluster.node(name).close();
       await cluster.kill(name);
     };
     await cluster.run(() => Promise.all(names.map(end)));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { later } from "../../../hearsay/src/core/kernel/index.ts";
 import { VirtualCluster } from "../programs/virtual-cluster.ts";
 
-test("a crash cancels the timers of a process, but timers that its cleanup sets still fire", async () => {
+test("a crash cancels the timers of a process, and later timers never fire", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.launch({ name: "a" });
   const loop = cluster.loopOf("a");
@@ -12,9 +12,6 @@ test("a crash cancels the timers of a process, but timers that its cleanup sets 
   set("before the crash");
   await cluster.run(() => cluster.kill("a"));
   set("after the crash");
-  set("cancelled")();
-  await cluster.sleep(999);
+  await cluster.sleep(2000);
   expect(fired).toEqual([]);
-  await cluster.sleep(2);
-  expect(fired).toEqual(["after the crash"]);
 });

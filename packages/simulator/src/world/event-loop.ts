@@ -16,7 +16,6 @@ import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import { noop } from "../../../hearsay/src/runtime/noop.ts";
 import type { Clock } from "../../../hearsay/src/runtime/host/clock.ts";
-import { cancellable } from "../time/timeline.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
 import type { HostClock } from "./host-clock.ts";
 import type { NodeCounters } from "./node-counts.ts";
@@ -69,6 +68,7 @@ export class EventLoop implements Clock {
   readonly #timers = new Set<LoopTimer>();
   readonly #lateTimers: LoopTimer[] = [];
   readonly #waiting: { readonly task: Task; readonly charge: number }[] = [];
+  readonly #endListeners: Task[] = [];
   #buffered = 0;
   /** The number of connections that have arrived during the current pause. */
   #unaccepted = 0;
@@ -116,8 +116,7 @@ export class EventLoop implements Clock {
   }
 
   wake(at: Instant, callback: () => void): () => void {
-    if (at === NEVER) return noop;
-    if (this.isEnded) return this.#wakeAfterEnd(at, callback);
+    if (at === NEVER || this.isEnded) return noop;
     const timer = new LoopTimer(this, at, callback);
     this.#timers.add(timer);
     this.#schedule(timer);
@@ -132,7 +131,7 @@ export class EventLoop implements Clock {
    * first.
    */
   afterIo(callback: () => void): void {
-    if (this.isEnded) return void this.#wakeAfterEnd(this.now(), callback);
+    if (this.isEnded) return;
     this.#around.timeline.after(0, { due: () => this.take(callback) });
   }
 
@@ -216,6 +215,12 @@ export class EventLoop implements Clock {
     this.#waiting.length = 0;
     this.#buffered = 0;
     this.#busyUntil = this.#around.timeline.now;
+    for (const listener of this.#endListeners.splice(0)) listener();
+  }
+
+  /** Calls `listener` when the process terminates. */
+  whenEnded(listener: Task): void {
+    this.#endListeners.push(listener);
   }
 
   /** Reuses a terminated loop for the next process, which inherits the setting of `slow`. */
@@ -234,18 +239,6 @@ export class EventLoop implements Clock {
     }
     this.#forget(timer);
     this.#run(timer.callback);
-  }
-
-  /**
-   * Schedules a timer for a process that has exited. The test may still hold pending promises of
-   * the process's node. The node's `stop` settles them, and may need a timer to do so.
-   */
-  #wakeAfterEnd(at: Instant, callback: () => void): () => void {
-    const timer = cancellable(() => this.#call(callback));
-    const leftMs = at - this.now();
-    // A rest from floating-point rounding would not advance the time, and the timer would repeat.
-    this.#around.timeline.after(leftMs > 0 ? Math.max(leftMs, 0.001) : 0, timer);
-    return timer.cancel;
   }
 
   #shown(at: Instant): Instant {

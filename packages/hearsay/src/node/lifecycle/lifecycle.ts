@@ -104,23 +104,23 @@ export class Lifecycle implements ShutdownNode {
   }
 
   get running(): RunningNode | undefined {
-    return this.#running;
+    return this.#ports.clock.isEnded === true ? undefined : this.#running;
   }
 
   /** The state in a human-readable form. */
   get phase(): string {
-    if (this.#state === "stopped") return "closed";
+    if (this.#isStopped()) return "closed";
     return this.shutdown.hasBegun ? "closing" : this.#state;
   }
 
   need(): RunningNode {
-    if (this.#running === undefined) throw this.#notRunning();
-    return this.#running;
+    const { running } = this;
+    if (running === undefined) throw this.#notRunning();
+    return running;
   }
 
   #notRunning(): HearsayError {
-    const advice =
-      this.#state === "stopped" ? `it was stopped${this.#stopReason}` : "call start() first";
+    const advice = this.#isStopped() ? `it was stopped${this.#stopReason}` : "call start() first";
     return new HearsayError("ERR_STATE", `the node is not running: ${advice}`);
   }
 
@@ -161,7 +161,6 @@ export class Lifecycle implements ShutdownNode {
     this.#lasting.end();
     this.#troubles.end();
     this.emitter.close();
-    this.calls.flush();
     this.#handles?.end();
     this.#removeSignalHandlers?.();
     const { name, logger } = this.#options;
@@ -388,12 +387,9 @@ export class Lifecycle implements ShutdownNode {
     );
   }
 
-  /**
-   * This is a method because the compiler would assume that `#state` cannot change across an
-   * `await`.
-   */
+  /** A simulated process can be killed in any state. */
   #isStopped(): boolean {
-    return this.#state === "stopped";
+    return this.#state === "stopped" || this.#ports.clock.isEnded === true;
   }
 
   async #release(): Promise<void> {

@@ -26,7 +26,6 @@ class Transcript implements Clock {
   readonly #timers = new Set<{ at: number; callback: () => void }>();
   readonly #calls = new Map<number, string[]>();
   #now = 0;
-  isEnded = false;
 
   readonly now = (): Instant => this.#now as Instant;
   readonly epochSeconds = (): number => 0;
@@ -252,25 +251,4 @@ test("a leave that close overtakes resolves with the outcome of close", async ()
 test("a node finishes although its sockets fail to close", async () => {
   const transcript = await play({ takesMs, fails: "close sockets" }, (shutdown) => shutdown.stop());
   expect(transcript).toContain("finish, rejects with close sockets failed");
-});
-
-test("a killed process only closes its sockets, and ignores their failure", async () => {
-  const transcript = await play({ takesMs, fails: "close sockets" }, (shutdown, clock) => {
-    clock.isEnded = true;
-    return shutdown.stop();
-  });
-  expect(transcript).toBe(
-    "0: first handler, halt, close sockets\n10: finish, resolves with undefined\n",
-  );
-});
-
-test("a kill ends the waits of a close", async () => {
-  const transcript = await play(slow(/job/u, Infinity), (shutdown, clock) => {
-    clock.wake(100, () => {
-      clock.isEnded = true;
-      void shutdown.stop();
-    });
-    return shutdown.close(8000);
-  });
-  expect(transcript).toContain("100: halt, close sockets\n110: finish, resolves");
 });

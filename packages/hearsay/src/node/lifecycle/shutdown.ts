@@ -91,9 +91,6 @@ export class Shutdown {
   }
 
   async stop(): Promise<void> {
-    // A killed simulated process cannot flush anything, and its timers would never fire to end the
-    // waits.
-    if (this.#isKilled) this.#deadline.interrupt(stopped());
     await (this.#final ?? this.#end("stop")).outcome;
   }
 
@@ -135,10 +132,7 @@ export class Shutdown {
     const run = (this.#final = new ShutdownRun(method, this.#deadline));
     const all = async (): Promise<boolean> => {
       try {
-        return !this.#isKilled && (await this.#runPhases(run));
-      } catch (error) {
-        if (this.#isKilled) return false;
-        throw error;
+        return await this.#runPhases(run);
       } finally {
         await this.#closeSockets(run);
       }
@@ -159,7 +153,6 @@ export class Shutdown {
       this.#drain?.stop();
       const released = this.#node.release();
       this.#deadline.interrupt(stopped());
-      if (this.#isKilled) return await released;
       await run.wait(
         released,
         this.#deadline.limit("sockets"),
@@ -167,8 +160,6 @@ export class Shutdown {
         "machine",
       );
       this.#report(run);
-    } catch (error) {
-      if (!this.#isKilled) throw error;
     } finally {
       this.#node.finish();
     }
@@ -180,10 +171,6 @@ export class Shutdown {
 
   get #closing(): ShutdownRun | undefined {
     return this.#final?.method === "close" ? this.#final : undefined;
-  }
-
-  get #isKilled(): boolean {
-    return this.#clock.isEnded === true;
   }
 }
 

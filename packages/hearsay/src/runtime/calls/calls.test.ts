@@ -68,8 +68,10 @@ test("every public method that returns a promise passes the boundary", () =>
     expect(methods.length).toBeGreaterThan(50);
     methods.push(["HeldLock", "release"], ["stream", "next"], ["streamFrom", "next"]);
     const marker = Promise.resolve();
-    const run = vi.spyOn(callsOf(node), "run").mockReturnValue(marker);
-    onTestFinished(() => run.mockRestore());
+    for (const boundary of ["run", "runClose"] as const) {
+      const spy = vi.spyOn(callsOf(node), boundary).mockReturnValue(marker);
+      onTestFinished(() => spy.mockRestore());
+    }
     const missing = methods.filter(([type, method]) => {
       const object = objects[type] ?? expect.unreachable(`add an object of ${type}`);
       return Reflect.get(object, method).call(object, new Uint8Array(16)) !== marker;
@@ -146,7 +148,8 @@ test("calls that wait for the event loop of a killed process settle", () =>
   withNode(async (node, cluster) => {
     const calls = Array.from({ length: SLICE_CALLS }, () => node.topic("t").publish(1));
     cluster.kill("a");
-    expect(await Promise.all(calls)).toHaveLength(SLICE_CALLS);
+    const outcomes = await Promise.allSettled(calls);
+    expect(outcomes.at(-1)).toMatchObject({ reason: { code: "ERR_STATE" } });
   }));
 
 test("callers that fail for one reason each get their own frame", () =>

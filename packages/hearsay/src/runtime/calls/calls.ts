@@ -14,9 +14,13 @@ import { callListener } from "./listener.ts";
 import { OpenWaits } from "./open-waits.ts";
 import { TimeSlice } from "./time-slice.ts";
 
-type CallsClock = Pick<Clock, "now" | "afterIo" | "isEnded" | "detached">;
+type CallsClock = Pick<Clock, "now" | "afterIo" | "isEnded" | "detached" | "untilExit">;
 
 const DONE = /* @__PURE__ */ Promise.resolve();
+
+function throwExited(): never {
+  throw new HearsayError("ERR_STATE", "the node was stopped: its simulated process has exited");
+}
 
 export class Calls {
   /** Called when `pending` goes from 0 to 1, or from 1 to 0. */
@@ -51,14 +55,13 @@ export class Calls {
   run<T>(call: () => Promise<T>, options?: AbortOptions): Promise<T>;
   run<T>(call: () => Promise<T> | void, options?: AbortOptions): Promise<T | void>;
   run(call: () => Promise<unknown> | void, options?: AbortOptions): Promise<unknown> {
-    let outcome: Promise<unknown> | void;
-    try {
-      outcome = call();
-    } catch (error) {
-      outcome = Promise.reject(error);
-    }
-    if (outcome === undefined) return this.#slice.spend() ?? DONE;
-    return this.#settle(outcome, options);
+    if (this.#clock.untilExit === undefined) return this.#start(call, options);
+    return this.untilExit(() => this.#start(call, options), throwExited);
+  }
+
+  /** Like `run`, for a call that closes something, which the exit of the process also achieves. */
+  runClose(call: () => Promise<void> | void, options?: AbortOptions): Promise<void> {
+    return this.untilExit(() => this.#start(call, options), noop) as Promise<void>;
   }
 
   /**
@@ -81,8 +84,14 @@ export class Calls {
 
   /** Wraps a response stream so that each of its steps goes through `run`. */
   stream<T>(parts: AsyncIterator<T>, options: AbortOptions): AsyncIterableIterator<T> {
-    const end = (value?: unknown): Promise<IteratorResult<T>> =>
-      this.run(async () => (await parts.return?.(value)) ?? { done: true, value });
+    const end = (value?: unknown): Promise<IteratorResult<T>> => {
+      const done = { done: true, value } as const;
+      const close = async (): Promise<IteratorResult<T>> => (await parts.return?.(value)) ?? done;
+      return this.untilExit(
+        () => this.#start(close) as Promise<IteratorResult<T>>,
+        () => done,
+      );
+    };
     const stream = {
       next: () => this.run(() => parts.next(), options),
       return: end,
@@ -115,15 +124,24 @@ export class Calls {
     event: E,
     onError: (error: unknown, event: E) => void,
   ): void {
+    if (this.#clock.isEnded === true) return;
     this.detached(() => callListener(listener, event, onError, this.#slice));
   }
 
-  /**
-   * Delivers the results that are waiting for the event loop. This is needed in a simulated process
-   * that was killed, because its event loop never runs again.
-   */
-  flush(): void {
-    this.#slice.renew();
+  /** Starts a wait that does not count as a call. See `Clock.untilExit`. */
+  untilExit<T>(wait: () => Promise<T>, instead: () => T): Promise<T> {
+    return this.#clock.untilExit?.(wait, instead) ?? wait();
+  }
+
+  #start(call: () => Promise<unknown> | void, options?: AbortOptions): Promise<unknown> {
+    let outcome: Promise<unknown> | void;
+    try {
+      outcome = call();
+    } catch (error) {
+      outcome = Promise.reject(error);
+    }
+    if (outcome === undefined) return this.#slice.spend() ?? DONE;
+    return this.#settle(outcome, options);
   }
 
   async #settle<T>(outcome: Promise<T>, options: AbortOptions | undefined): Promise<T> {

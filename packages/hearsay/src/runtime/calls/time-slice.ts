@@ -20,7 +20,7 @@ const SLICE_MS = 5;
  */
 export const SLICE_CALLS = 1000;
 
-type SliceClock = Pick<Clock, "now" | "afterIo" | "isEnded">;
+type SliceClock = Pick<Clock, "now" | "afterIo">;
 
 export class TimeSlice {
   readonly #clock: SliceClock;
@@ -40,17 +40,17 @@ export class TimeSlice {
   spend(calls = 1): Promise<void> | undefined {
     const clock = this.#clock;
     this.#calls += calls;
-    if (this.#calls < UNWATCHED_CALLS || clock.isEnded === true) return undefined;
+    if (this.#calls < UNWATCHED_CALLS) return undefined;
     if (this.#pause !== undefined) return this.#pause;
     if (this.#endsAt === undefined) {
       this.#endsAt = clock.now() + SLICE_MS;
-      clock.afterIo(this.renew, () => 0);
+      clock.afterIo(this.#renew, () => 0);
     }
     if (this.#calls < SLICE_CALLS && clock.now() < this.#endsAt) return undefined;
     return (this.#pause = new Promise((resolve) => (this.#resume = resolve)));
   }
 
-  readonly renew = (): void => {
+  readonly #renew = (): void => {
     this.#calls = 0;
     this.#endsAt = this.#pause = undefined;
     this.#resume();

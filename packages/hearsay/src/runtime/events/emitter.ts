@@ -66,7 +66,7 @@ interface Backlog {
   maxBytes(): number;
 }
 
-type EmitterCalls = Pick<Calls, "notify"> & Partial<Pick<Calls, "waits">>;
+type EmitterCalls = Pick<Calls, "notify"> & Partial<Pick<Calls, "waits" | "untilExit">>;
 
 type Listener = (event: never) => void;
 
@@ -249,7 +249,7 @@ export class Emitter<E extends Typed> {
   }
 
   #iterate(buffer: IteratorLimits<E>, onEnd: () => void): AsyncIterableIterator<E | MissedEvents> {
-    const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
+    const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, this.#calls, () => {
       if (this.#iterators.delete(iterator)) onEnd();
     });
     this.#iterators.add(iterator);
@@ -285,6 +285,7 @@ type Waiting<E> = (result: IteratorResult<E | MissedEvents>) => void;
 
 class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
   readonly #limits: IteratorLimits<E>;
+  readonly #calls: EmitterCalls;
   readonly #onEnd: () => void;
   readonly #buffer = new Fifo<{
     readonly event: E;
@@ -299,8 +300,9 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
   #missed = 0;
   #ended = false;
 
-  constructor(limits: IteratorLimits<E>, onEnd: () => void) {
+  constructor(limits: IteratorLimits<E>, calls: EmitterCalls, onEnd: () => void) {
     this.#limits = limits;
+    this.#calls = calls;
     this.#onEnd = onEnd;
   }
 
@@ -359,7 +361,9 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
       return Promise.resolve({ done: false, value });
     }
     if (this.#ended) return Promise.resolve({ done: true, value: undefined });
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    const wait = (): Promise<IteratorResult<E | MissedEvents>> =>
+      new Promise((resolve) => this.#waiting.push(resolve));
+    return this.#calls.untilExit?.(wait, () => ({ done: true, value: undefined })) ?? wait();
   }
 
   /** Ends the iteration. Buffered items can still be read. */

@@ -51,6 +51,12 @@ export interface Clock {
    * @default the task runs in the caller's context
    */
   detached?<T>(task: () => T): T;
+  /**
+   * Starts a call in a simulated process. If the process exits before the call settles, a caller in
+   * that process gets no result, and any other caller gets the outcome of `instead`.
+   * @internal
+   */
+  untilExit?<T>(call: () => Promise<T>, instead: () => T): Promise<T>;
 }
 
 /** Runs `task` outside the async context of the caller, if the platform has such contexts. */

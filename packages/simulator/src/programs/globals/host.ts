@@ -28,11 +28,16 @@ interface Host extends Readonly<Record<"AbortSignal" | "Math" | "performance", o
 // oxlint-disable-next-line no-restricted-globals -- the globals are replaced here, not used
 export const host: Host = globalThis as unknown as Host;
 
+/** Returns `undefined` outside Node.js. */
+export function findBuiltin<Name extends keyof Modules>(name: Name): Modules[Name] | undefined {
+  // A bundler may give a web page a `process` object that lacks the function.
+  return (host as Partial<Host>).process?.getBuiltinModule?.(name) as Modules[Name] | undefined;
+}
+
 /** @throws HearsayError `ERR_OPTION` outside Node.js */
 export function builtin<Name extends keyof Modules>(name: Name): Modules[Name] {
-  // A bundler may give a web page a `process` object that lacks the function.
-  const found = (host as Partial<Host>).process?.getBuiltinModule?.(name);
-  if (found !== undefined) return found as Modules[Name];
+  const found = findBuiltin(name);
+  if (found !== undefined) return found;
   const message =
     "globals: virtual globals need AsyncLocalStorage from Node.js. " +
     "In a browser, omit the option and use the clock and timers of the program's `platform` argument";

@@ -164,16 +164,18 @@ test("each machine has its own clock, pauses and crashes", async () => {
 test("timers that a killed program sets afterwards never fire", async () => {
   const cluster = newCluster();
   const log: string[] = [];
-  await cluster.launch({ name: "a" }, async (node) => {
-    for await (const _ of node.events());
-    log.push("node stopped");
+  const ofTheTest = Promise.withResolvers<void>();
+  await cluster.launch({ name: "a" }, async () => {
+    await ofTheTest.promise;
+    log.push("woken");
     setTimeout(() => log.push("timeout"), 1).refresh();
     setImmediate(() => log.push("immediate"));
   });
   await cluster.kill("a");
+  ofTheTest.resolve();
   await cluster.sleep("1s");
   await sleep(5); // Real time: a real timer of the program would fire first.
-  expect(log).toEqual(["node stopped"]);
+  expect(log).toEqual(["woken"]);
 });
 
 test("the test keeps the real globals, also in what the cluster calls back", async () => {

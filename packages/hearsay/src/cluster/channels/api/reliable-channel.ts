@@ -175,7 +175,7 @@ export class ReliableChannel<T = unknown> {
    * and you can call `close` more than once.
    */
   close(): Promise<void> {
-    return this.#ports.calls.run(() => {
+    return this.#ports.calls.runClose(() => {
       refuseOptions(arguments[0]);
       return (this.#closing ??= this.#close());
     });

@@ -142,7 +142,7 @@ export class Locks implements Subsystem {
         new Promise((end) => {
           let isReleased = false;
           const release = (): Promise<void> =>
-            this.#rings.host.calls.run(async () => {
+            this.#rings.host.calls.runClose(async () => {
               if (isReleased) return;
               isReleased = true;
               end();

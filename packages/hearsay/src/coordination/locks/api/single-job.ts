@@ -141,7 +141,7 @@ export class SingleJob {
    */
   stop(options: AbortOptions = {}): Promise<void> {
     const { calls } = this.#ports.rings.host;
-    return calls.run(async () => {
+    return calls.runClose(async () => {
       checkOptions(options, ONLY_SIGNAL);
       calls.detached(() => this.#finish());
       if (this.#call?.isOverdue === true) return;

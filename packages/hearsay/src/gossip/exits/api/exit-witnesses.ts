@@ -81,7 +81,7 @@ export class ExitWitnesses {
     if (this.#hasExited) return;
     this.#hasExited = true;
     for (const abort of this.#calls.values()) abort();
-    if (this.#options.clock.isEnded !== true) this.#options.command({ type: "announce" });
+    this.#options.command({ type: "announce" });
   }
 
   /**

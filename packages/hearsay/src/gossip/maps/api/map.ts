@@ -359,7 +359,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * @throws HearsayError `ERR_OPTION`
    */
   override close(options: CloseOptions = {}): Promise<void> {
-    return this.ports.calls.run(async () =>
+    return this.ports.calls.runClose(async () =>
       this.#calls.add(NO_VALUE, () => this.closeNow(options)),
     );
   }

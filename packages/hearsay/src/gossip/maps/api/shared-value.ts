@@ -283,7 +283,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * @throws HearsayError `ERR_OPTION`
    */
   close(options: CloseOptions = {}): Promise<void> {
-    return this.ports.calls.run(() => this.closeNow(options));
+    return this.ports.calls.runClose(() => this.closeNow(options));
   }
 
   /** @internal */

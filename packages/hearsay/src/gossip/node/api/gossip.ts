@@ -191,7 +191,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * `"closing"` and `"closed"`. A node that loses its peers stays `"ready"`.
    */
   get state(): "new" | "joining" | "ready" | "closing" | "closed" {
-    if (this.#stopped.signal.aborted) return "closed";
+    if (this.#isStopped) return "closed";
     if (this.#running === undefined) return "new";
     if (this.#closing !== undefined) return "closing";
     return this.#ready.isSettled ? "ready" : "joining";
@@ -350,7 +350,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
    * After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
    */
   close(): Promise<void> {
-    return this.#calls.run(() => {
+    return this.#calls.runClose(() => {
       refuseOptions(arguments[0]);
       return (this.#closing ??= this.#calls.detached(() => this.#close()));
     });
@@ -358,7 +358,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
 
   /** Closes the sockets immediately. Messages and writes that no peer has received are lost. */
   stop(): Promise<void> {
-    return this.#calls.run(() => {
+    return this.#calls.runClose(() => {
       refuseOptions(arguments[0]);
       return this.#stop();
     });
@@ -559,14 +559,17 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       await this.#driver?.stop();
       await this.#starting?.catch(noop);
       this.#troubles.end();
-      this.#calls.flush();
       if (this.#running !== undefined)
         this.#options.logger.info({ name: this.name }, "node stopped");
     }));
   }
 
+  get #isStopped(): boolean {
+    return this.#stopped.signal.aborted || this.#ports.clock.isEnded === true;
+  }
+
   #need(): Running {
-    if (this.#stopped.signal.aborted) throw new HearsayError("ERR_STATE", CLOSED);
+    if (this.#isStopped) throw new HearsayError("ERR_STATE", CLOSED);
     if (this.#running !== undefined) return this.#running;
     throw new HearsayError("ERR_STATE", "the node is not running: await start() first");
   }

@@ -278,7 +278,7 @@ export class Topic<T = unknown, Input = any> {
    *   gone; it never rejects
    */
   close(): Promise<void> {
-    return this.#owner.calls.run(() => {
+    return this.#owner.calls.runClose(() => {
       refuseOptions(arguments[0]);
       if (this.#ended === undefined) {
         this.end(`topic ${this.name} was closed: open it again first`);

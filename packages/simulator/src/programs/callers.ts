@@ -1,0 +1,23 @@
+/**
+ * Tracks which simulated process is running, so that a node can tell the calls of its program from
+ * the calls of the test. The globals have a separate context (globals/virtual-globals.ts), because a
+ * node's methods use the node's globals even if the test calls them.
+ * @module
+ */
+import { findBuiltin } from "./globals/host.ts";
+import type { ContextStorage } from "./globals/host.ts";
+
+let storage: ContextStorage<object> | undefined;
+
+/** The running process. It is `undefined` in the test, and always in a browser. */
+export function caller(): object | undefined {
+  return storage?.getStore();
+}
+
+/** Runs a task, and the promises that it creates, as code of `process`, or else of the test. */
+export function runAs<T>(process: object | undefined, task: () => T): T {
+  if (caller() === process) return task();
+  const hooks = storage === undefined ? findBuiltin("node:async_hooks") : undefined;
+  storage ??= hooks && new hooks.AsyncLocalStorage<object>();
+  return storage === undefined ? task() : storage.run(process, task);
+}
