@@ -33,7 +33,24 @@ const MEASUREMENTS = [
   "gossip/node/simulated/zones",
   "cluster/maps/simulated/map-scale",
   "cluster/requests/simulated/many-callers",
+  "gossip/aggregation/simulated/aggregates",
+  "coordination/rings/simulated/large-rings",
 ].map((name) => `packages/hearsay/src/${name}.slow.test.ts`);
+
+/** Statistics of protocols among hundreds of nodes, and the lab's experiments that report them. */
+const STATISTICS = [
+  ...["aggregation", "many-publishers", "overlays", "peer-sampling", "rumors"].map((name) => {
+    return `simulator/src/crowd/${name}`;
+  }),
+  "simulator/src/cluster/joins",
+  "lab/src/experiments/crowd/crowd-experiments",
+  "lab/src/experiments/gates",
+  "lab/src/measure/measure",
+].map((name) => `packages/${name}.slow.test.ts`);
+
+/** It tests the model checker, and the gate checks the protocol itself in `model.slow.test.ts`. */
+const PLANTED_IN_MODEL =
+  "packages/hearsay/src/coordination/agreement/api/planted-faults.slow.test.ts";
 
 /** Trials of the large benchmarks at a small size. */
 const BENCHMARKS = ["hundreds", "thousand"].map((name) => `checks/packages/${name}.slow.test.ts`);
@@ -48,6 +65,8 @@ const REPLACED_WORKERS = "packages/hearsay/src/node/platform/replaced-workers.sl
 export const NIGHT_ONLY = [
   ...WITH_TOOLS,
   ...MEASUREMENTS,
+  ...STATISTICS,
+  PLANTED_IN_MODEL,
   ...BENCHMARKS,
   LOCK_COMMAND,
   REPLACED_WORKERS,
