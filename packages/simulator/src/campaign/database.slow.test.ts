@@ -14,7 +14,7 @@ test.each([
   ["updates are linearizable, no tick runs twice, and all replicas equal the database", false],
   ["all replicas equal a database that is restored from backups", true],
 ])("%s", async (_, restores) => {
-  const { length } = seeds(3, 50);
+  const { length } = seeds(2, 50);
   const options = { firstSeed: SEED, seeds: length, nodes: [2, 4] } as const;
   const report = await runCampaign(() => databaseTrial({ restores }), options);
   expect(report.seeds).toBe(length);

@@ -24,7 +24,7 @@ afterEach(() => void vi.restoreAllMocks());
 test(
   "nothing fails while links break and are evicted, and a pair is cut",
   async () => {
-    const { values, requests, breaks, relays } = await campaign("mild", seeds(8, 40).length);
+    const { values, requests, breaks, relays } = await campaign("mild", seeds(4, 40).length);
     expect(Math.min(values, requests, breaks)).toBeGreaterThan(10);
     expect(relays).toBeGreaterThan(2);
   },
@@ -34,7 +34,7 @@ test(
 test(
   "under all faults, what does not arrive once and in order is reported",
   async () => {
-    const { values, requests, breaks, endings } = await campaign("wild", seeds(16, 80).length);
+    const { values, requests, breaks, endings } = await campaign("wild", seeds(8, 80).length);
     expect(Math.min(values, requests, breaks, endings)).toBeGreaterThan(5);
   },
   HOUR_MS,

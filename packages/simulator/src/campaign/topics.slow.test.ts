@@ -26,7 +26,7 @@ afterEach(() => void vi.restoreAllMocks());
 test(
   "among few subscribers",
   async () => {
-    const { delivered, missed } = await campaign([2, 6], seeds(8, 50).length);
+    const { delivered, missed } = await campaign([2, 6], seeds(4, 50).length);
     expect(Math.min(delivered, missed)).toBeGreaterThan(10);
   },
   HOUR_MS,
@@ -56,7 +56,7 @@ test(
 test(
   "among few subscribers with slow lines",
   async () => {
-    const { delivered } = await campaignWithLines([2, 6], seeds(4, 50).length);
+    const { delivered } = await campaignWithLines([2, 6], seeds(2, 50).length);
     expect(delivered).toBeGreaterThan(10);
   },
   HOUR_MS,

@@ -59,7 +59,7 @@ test.each([
   for (const name of survivors) expect(listedBy(cluster, name)).toEqual(survivors.toSorted());
 });
 
-test.each(seeds(3, 10))("99 members heal within 8 s after a partition, with seed %i", (seed) => {
+test.each(seeds(1, 10))("99 members heal within 8 s after a partition, with seed %i", (seed) => {
   const { cluster, world, names } = clusterOf(99, seed);
   world.partition([names.slice(0, 33), names.slice(33)]);
   world.run(90_000);

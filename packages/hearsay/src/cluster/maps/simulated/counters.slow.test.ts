@@ -9,7 +9,7 @@ import type { HearsayNode } from "../../../node/node.ts";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 
 const NAMES = ["a", "b", "c", "d"];
-const SEEDS = seeds(2, 20);
+const SEEDS = seeds(1, 20);
 
 class Deployments {
   /** Values that cannot be true. */

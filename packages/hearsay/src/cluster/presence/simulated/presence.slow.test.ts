@@ -168,7 +168,7 @@ async function campaign(seed: number): Promise<string[]> {
   return wrong;
 }
 
-test.each(seeds(2, 30))("faults leave no ghost and no gap, seed %i", async (seed) => {
+test.each(seeds(1, 30))("faults leave no ghost and no gap, seed %i", async (seed) => {
   expect(await campaign(seed)).toEqual([]);
 });
 

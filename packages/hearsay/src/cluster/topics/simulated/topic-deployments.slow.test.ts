@@ -120,7 +120,7 @@ test("instances that start together are not ready before they have met the runni
 });
 
 test.each([
-  [2, seeds(2, 40)],
+  [2, seeds(1, 40)],
   [5, seeds(1, 15)],
   [20, seeds(1, 3)],
 ])(

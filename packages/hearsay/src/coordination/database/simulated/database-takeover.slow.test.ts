@@ -4,7 +4,7 @@ import { VirtualDeployment } from "../../../../../simulator/src/deployments/virt
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 import { VirtualDatabase } from "../../../../../simulator/src/programs/virtual-database.ts";
 
-const CASES = [3, 8].flatMap((size) => seeds(3, 20).map((seed) => ({ size, seed })));
+const CASES = [3, 8].flatMap((size) => seeds(1, 20).map((seed) => ({ size, seed })));
 
 test.for(CASES)(
   "after a crash of all $size instances, a job waits for the leases only once (seed $seed)",

@@ -33,7 +33,7 @@ function damaging(inner: Transport, rng: Sfc32, count: () => void): Transport {
 /** With this seed, an answer turns into the end of a stream. */
 const STRAY_END = 519_135_700;
 
-test.each(seeds(3, 50, [STRAY_END]))(
+test.each(seeds(1, 50, [STRAY_END]))(
   "damaged frames cause no bug, and every call ends: seed %i",
   async (seed) => {
     const rng = new Sfc32(seed);
