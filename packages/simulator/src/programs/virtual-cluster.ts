@@ -227,7 +227,7 @@ export class VirtualCluster {
   async launch(options: NodeOptions, program?: Program): Promise<HearsayNode> {
     const node = this.createNode(options);
     const hosted = this.#hostedOf(node);
-    this.#launches.set(node.name, { options, program });
+    this.#launches.set(hosted.host.name, { options, program });
     await this.run(() => node.start());
     if (program !== undefined) {
       const platform = new VirtualPlatform(hosted.host.loop, this.#rng.fork());
