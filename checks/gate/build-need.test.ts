@@ -5,7 +5,7 @@ import { needsBuild } from "../../scripts/build-need.mjs";
 
 test.for([
   ["a unit test", "packages/hearsay/src/core/codec/struct.test.ts"],
-  ["a simulation", "packages/simulator/src/campaign/agreement.slow.test.ts"],
+  ["a simulation", "packages/simulator/src/campaign/topics.slow.test.ts"],
   ["a unit test of the agent", "packages/agent/src/answers/validation.test.ts"],
 ] as const)("%s needs no build", ([, file]) => {
   expect(needsBuild(join(root, file))).toBe(false);

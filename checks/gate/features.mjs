@@ -7,7 +7,7 @@
 
 /** A file's feature is its folder in a part of the library, its package, or its top folder. */
 const FEATURE =
-  /^packages\/hearsay\/src\/((?:core|gossip|cluster|coordination)\/[^/]+|[^/]+)\/|^packages\/([^/]+)\/src\/|^(fuzz|checks\/promises)\//u;
+  /^packages\/hearsay\/src\/((?:core|gossip|cluster|coordination)\/[^/]+|[^/]+)\/|^packages\/([^/]+)\/src\/|^(fuzz|checks\/(?:promises|campaign))\//u;
 
 /**
  * Code that is tested through another feature: each key also owns the files whose paths start with

@@ -112,15 +112,6 @@ describe("a planted fault is found:", () => {
     await expect(partitions(2)).rejects.toThrow("lost: ");
   });
 
-  test("large messages cross a line with three times their size", async () => {
-    const { publish } = Topic.prototype;
-    vi.spyOn(Topic.prototype, "publish").mockImplementation(function (this: Topic, value) {
-      return publish.call(this, this.name === "bulk" ? String(value).repeat(3) : value);
-    });
-    const once = campaignWithLines([2, 2], 1, { firstSeed: 2, maxTries: 0 });
-    await expect(once).rejects.toThrow(/lineBytes: .* bytes for /u);
-  });
-
   test("a loss is kept secret", async () => {
     vi.spyOn(Topic.prototype, "miss").mockImplementation(() => {});
     await expect(partitions(1)).rejects.toThrow("lost: ");

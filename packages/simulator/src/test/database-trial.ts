@@ -8,8 +8,8 @@ import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { Trial } from "../campaign/index.ts";
 import { VirtualDatabase } from "../programs/index.ts";
 import type { DatabaseBackup, VirtualCluster, VirtualPlatform } from "../programs/index.ts";
-import { firstIllegalCall } from "./agreement/linearizability.ts";
-import type { Call } from "./agreement/linearizability.ts";
+import { firstIllegalCall } from "./linearizability.ts";
+import type { Call } from "./linearizability.ts";
 
 export interface DatabaseTrialOptions {
   /** Whether the database is also restored from backups. That loses commits, so only the replicas are checked. */

@@ -2,16 +2,14 @@
  * A trial of topics: nodes publish, subscribe and close topics, and a history outside the cluster notes who got what.
  *
  * Its checkers are named in errors: `repeated`, `reordered`, `lost` (published after `ready`, and neither delivered nor reported),
- * `reported` (said to be lost, though a reachable log has it, or more than was published), and `lineBytes` (see line-transfer.ts).
+ * `reported` (said to be lost, though a reachable log has it, or more than was published).
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { planTrial } from "../campaign/trial-plan.ts";
 import type { Trial } from "../campaign/trial.ts";
-import { around } from "../network/place.ts";
 import type { VirtualCluster } from "../programs/virtual-cluster.ts";
 import type { VirtualPlatform } from "../programs/virtual-platform.ts";
-import { bulkFor, checkTransfer, drawLine, measureTransfer } from "./line-transfer.ts";
 
 /** What all trials of a campaign have done, to show that it was not idle. */
 export interface TopicTally {
@@ -102,7 +100,6 @@ export function topicTrial(seed: number, tally: TopicTally, hasLines = false): T
       }
       history.throwIfBroken();
       if (fault() !== undefined) throw new Error(fault());
-      if (hasLines) await fillLine(cluster, seed, hasWholeLog);
     },
   };
 }
@@ -117,42 +114,6 @@ export function planWithLines(seed: number, nodes: readonly [number, number]): s
   for (let left = rng.below(3); left > 0; left--)
     faults.splice(rng.below(faults.length), 0, command(rates[rng.below(rates.length)] as string));
   return [first, command("256kbit"), "run 5s", ...faults].join("\n");
-}
-
-/** Publishes bulk data to or from a node with a slow line, and throws if too many bytes cross it. */
-async function fillLine(
-  cluster: VirtualCluster,
-  seed: number,
-  hasWholeLog: boolean,
-): Promise<void> {
-  const rng = new Sfc32(seed, LINE_STREAM + 1);
-  const line = drawLine(rng);
-  const { count, bytes } = bulkFor(line);
-  const [slow, other] = cluster.nodes as [HearsayNode, HearsayNode];
-  const [publisher, reader] = rng.below(2) === 0 ? [slow, other] : [other, slow];
-  let settled = 0;
-  // A short log may lose messages, which ends the transfer if the loss is reported.
-  const onMissed = (missed: { count: number }): void =>
-    void (settled += hasWholeLog ? 0 : missed.count);
-  reader.topic("bulk").subscribe(() => void settled++, { onMissed });
-  await reader.topic("bulk").ready();
-  cluster.links.setLine(slow.name, line.bitsPerSecond);
-  cluster.links.setLatency(line.latencyMs, around(slow.name));
-  await cluster.sleep("3s");
-  const publish = async (): Promise<void> => {
-    for (let i = 0; i < count; i++) await publisher.topic("bulk").publish("x".repeat(bytes));
-  };
-  const what = `the topic of ${publisher.name} on the line of ${slow.name}`;
-  const transfer = await measureTransfer(
-    cluster,
-    slow,
-    { what, payloadBytes: count * bytes, receivers: 1 },
-    () => {
-      void publish();
-      return () => settled >= count;
-    },
-  );
-  for (const violation of checkTransfer(transfer)) throw new Error(`lineBytes: ${violation}`);
 }
 
 async function act(

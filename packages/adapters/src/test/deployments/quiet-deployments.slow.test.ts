@@ -1,6 +1,6 @@
 /**
  * A deployment without a fault reports nothing, and a fault is still reported.
- * @see docs/campaigns.md#without-a-fault
+ * The seed chooses the size, the latency, the provider, the timing of the signals, and whether there is a database.
  */
 import type { HearsayNode } from "hearsay";
 import type { VirtualCluster } from "hearsay/sim";

@@ -2,8 +2,8 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { HearsayNode } from "../../../node/node.ts";
 import { AgreementProtocol } from "../../agreement/protocol/index.ts";
-import { firstIllegalCall } from "../../../../../simulator/src/test/agreement/linearizability.ts";
-import type { Call } from "../../../../../simulator/src/test/agreement/linearizability.ts";
+import { firstIllegalCall } from "../../../../../simulator/src/test/linearizability.ts";
+import type { Call } from "../../../../../simulator/src/test/linearizability.ts";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 
 const mapOf = (node: HearsayNode) => node.map<number>("leased numbers", { policy: "majority" });

@@ -1,0 +1,68 @@
+/**
+ * When data in memory must survive. The manual: a map survives deployments and one crash at a time,
+ * apart from its latest writes, and a `close()` that cannot transfer its data reports that.
+ * @module
+ */
+import type { Instance } from "../run/history.ts";
+import type { Conditions } from "./conditions.ts";
+
+/** In a calm cluster, a write has its second copy after this time. */
+export const SPREAD_MS = 3000;
+/** Several rounds of repair, which is time enough for a connected cluster to spread anything. */
+export const REPAIR_MS = 15_000;
+/** After an instance has joined or closed, the spare replicas are in place within this time. */
+const SPARES_MS = 10_000;
+
+export interface Datum {
+  readonly fromMs: number;
+  /** From when a calm cluster has a second copy. */
+  readonly copiedMs: number;
+}
+
+/** Whether no exit until `atMs` may have destroyed the last copy of a datum. */
+export function isKept(given: Conditions, { fromMs, copiedMs }: Datum, atMs: number): boolean {
+  return given.history.instances.every((instance) => {
+    const { endMs, exitMs, isCrash } = instance;
+    if (exitMs < fromMs || atMs < endMs) return true;
+    if (isCrash) return copiedMs <= endMs && isOnlyCrash(given, instance);
+    return hasHandedOver(given, instance) || isOnDisk(given, instance, atMs);
+  });
+}
+
+/** Whether an instance closed without a report, while an instance that it had met stayed. */
+export function hasHandedOver(given: Conditions, closer: Instance): boolean {
+  const { closeMs, exitMs, readyMs } = closer;
+  if (closer.isCrash || closer.hasReported("ERR_TIMEOUT", closeMs)) return false;
+  return given.history.instances.some((other) => {
+    if (!other.serves(closeMs, exitMs)) return false;
+    const metMs = Math.max(Math.min(readyMs, closeMs), other.readyMs);
+    const isApart = [closer, other].some((it) => given.mayBeApart(it, closeMs, exitMs));
+    return !isApart && (given.isConnected(metMs) || given.calmFrom(metMs) <= closeMs);
+  });
+}
+
+function isOnlyCrash(given: Conditions, crashed: Instance): boolean {
+  const { instances } = given.history;
+  const [fromMs, toMs] = [crashed.endMs - SPARES_MS, crashed.exitMs];
+  const others = instances.filter((it) => it !== crashed);
+  return (
+    given.faultsAround(fromMs, toMs).length === 1 &&
+    others.every(({ endMs, exitMs }) => exitMs < fromMs || toMs < endMs) &&
+    others.some((it) => it.serves(fromMs, toMs))
+  );
+}
+
+/** Whether the snapshot of a closed instance is back in the cluster by `atMs`. */
+function isOnDisk(given: Conditions, closer: Instance, atMs: number): boolean {
+  const { service, instances, faults, interventions } = given.history;
+  const { machine, exitMs } = closer;
+  const next = instances.find((it) => it.machine === machine && it.startMs >= exitMs);
+  return (
+    service.diskMs > 0 &&
+    !closer.hasReported("ERR_TIMEOUT", closer.closeMs) &&
+    !faults.some(({ kind, machines }) => kind === "disk" && machines.includes(machine)) &&
+    !interventions.some((it) => it.what === `wipe ${machine}` && it.atMs >= exitMs) &&
+    next !== undefined &&
+    given.calmFrom(next.readyMs, SPARES_MS) <= Math.min(atMs, next.endMs)
+  );
+}

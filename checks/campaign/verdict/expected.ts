@@ -1,0 +1,125 @@
+/**
+ * The bugs that the campaign is known to find. This is the only list of its kind, and it must be
+ * empty at a release. An entry names the checkers that find its bug and the circumstances in which
+ * they do, so every other violation of those checkers still fails. Each entry has a plan in
+ * `plans/expected/`, whose test fails once the bug is fixed: delete the entry then, and move the plan
+ * to `plans/fixed/`.
+ * @module
+ */
+import { hasDatabase, isStatic, ruleOf } from "../plan/plan.ts";
+import type { Service } from "../plan/plan.ts";
+import type { Call } from "../run/history.ts";
+import type { Run } from "../run/operator.ts";
+import type { Violation } from "../run/workload.ts";
+
+interface Expected {
+  readonly checkers: RegExp;
+  applies(violation: Violation, run: Run): boolean;
+}
+
+const RING_PROGRESS = /^(?:job has a runner|keys have owners|calls settle|calls succeed)$/u;
+const RING_SAFETY =
+  /^(?:one runner|one holder|one owner|\w+ tokens grow|no tick twice|log\w+ hold|linearizable updates|one taker)$/u;
+const LOST_DATA = /(?:kept writes|complete copy|counters are exact)$/u;
+
+/** Whether a missing write belongs to a value that only memory holds. */
+function isInMemory(call: Call | undefined, service: Service): boolean {
+  return call !== undefined && !(call.what.startsWith("map") && hasDatabase(service));
+}
+
+export const EXPECTED: Readonly<Record<string, Expected>> = {
+  "a restart at a listed address halts a default ring": {
+    checkers: RING_PROGRESS,
+    applies: ({ atMs, call }, { history: { service, instances }, given }) =>
+      isStatic(service) &&
+      service.names !== "fixed" &&
+      (call === undefined || /^(?:once|lock|sessions|numbers)/u.test(call.what)) &&
+      instances.some(
+        (gone) =>
+          (gone.isCrash || !given.isConnected(gone.endMs, gone.exitMs)) &&
+          instances.some(
+            (it) => it.machine === gone.machine && it.startMs >= gone.exitMs && it.runs(atMs),
+          ),
+      ),
+  },
+
+  "the only instance aborts its own job after a pause": {
+    checkers: /^job stays$/u,
+    applies: ({ atMs, by }, { history, given }) =>
+      history.instances.every((it) => it === by || atMs < it.startMs) && !given.isCalm(atMs),
+  },
+
+  "a side that discovery has dropped keeps working": {
+    checkers: RING_SAFETY,
+    applies: ({ atMs }, { history: { service, faults } }) =>
+      service.find === "dns" &&
+      ["default", "listed-majority"].includes(ruleOf(service)) &&
+      faults.some(
+        ({ kind, fromMs, toMs }) =>
+          kind === "offline" && fromMs + service.dropMs + 20_000 <= Math.min(toMs + 5000, atMs),
+      ),
+  },
+
+  "a halted ring is replaced without a report": {
+    checkers: /^lost ticks are reported$/u,
+    applies: ({ sinceMs = 0, atMs }, { history }) =>
+      history.instances.every(({ readyMs, endMs }) => sinceMs < readyMs || endMs < atMs),
+  },
+
+  "an update misses its own set": {
+    checkers: /^calls keep their order$/u,
+    applies: (_, { history }) => ruleOf(history.service) !== "database",
+  },
+
+  "add repeats a number with the default policy": {
+    checkers: /^numbers are unique$/u,
+    applies: ({ sinceMs = 0, atMs }, { given }) => !given.isCalm(sinceMs, atMs),
+  },
+
+  "a stale spare passes for a complete copy": {
+    checkers: /complete copy$/u,
+    applies: ({ atMs, call }, { history: { service }, given }) =>
+      service.kind === "node" && isInMemory(call, service) && !given.isConnected(atMs),
+  },
+
+  "one crash loses a map that requests open and close": {
+    checkers: LOST_DATA,
+    applies: ({ sinceMs = 0, atMs, call }, { history }) =>
+      history.service.kind === "node" &&
+      isInMemory(call, history.service) &&
+      history.instances.some(
+        ({ isCrash, exitMs }) => isCrash && sinceMs <= exitMs && exitMs <= atMs,
+      ),
+  },
+
+  "close() loses a map in silence beside an unreachable instance": {
+    checkers: LOST_DATA,
+    applies: ({ sinceMs = 0, atMs, call }, { history, given }) =>
+      isInMemory(call, history.service) &&
+      history.instances.some(
+        ({ closeMs, exitMs }) =>
+          sinceMs <= exitMs && closeMs <= atMs && !given.isConnected(closeMs, exitMs),
+      ),
+  },
+
+  "history omits the node's own messages": {
+    checkers: /^history is complete$/u,
+    applies: ({ by, call }, { history }) => history.service.kind === "node" && call?.by === by,
+  },
+
+  "history: false replays messages after a fault": {
+    checkers: /^no unwanted history$/u,
+    applies: ({ sinceMs = 0, atMs }, { history, given }) =>
+      history.service.kind === "node" && !given.isConnected(sinceMs, atMs),
+  },
+};
+
+export function expectedKindOf(
+  checker: string,
+  violation: Violation,
+  run: Run,
+): string | undefined {
+  const matches = ([, { checkers, applies }]: [string, Expected]): boolean =>
+    checkers.test(checker) && applies(violation, run);
+  return Object.entries(EXPECTED).find(matches)?.[0];
+}

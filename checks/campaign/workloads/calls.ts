@@ -1,0 +1,139 @@
+/**
+ * What holds for the calls and the reports of every feature: each call ends, and each failure and
+ * each report has a cause that the manual states.
+ * @module
+ */
+import { skewMs } from "../conditions/clocks.ts";
+import type { Conditions } from "../conditions/conditions.ts";
+import { ruleOf } from "../plan/plan.ts";
+import { describeCall, ms } from "../run/history.ts";
+import type { Call, Instance, SeenError } from "../run/history.ts";
+import type { MakeWorkload } from "../run/workload.ts";
+
+/** Timers fire a little late, and a clock may drift by 8%. */
+const LATE_SHARE = 1.1;
+/** A node waits 30 s for a silent address. A gossip node waits 45 s for addresses that refuse. */
+const START_MS = 50_000;
+/** The longest wait that ends with a report. */
+const REPORT_MS = 65_000;
+/** A smaller difference between two clocks is never reported. */
+const TOLERATED_MS = 5000;
+
+type Cause = (given: Conditions, by: Instance, atMs: number) => boolean;
+
+const after =
+  (...kinds: string[]): Cause =>
+  (given, { reports }, atMs) => {
+    // A further episode is reported when the minute after the previous report is over.
+    const previous = reports.find((it) => atMs - REPORT_MS <= it.atMs) as SeenError;
+    return given.faultsAround(previous.atMs, atMs).some(({ kind }) => kinds.includes(kind));
+  };
+const STALLS = ["pause", "stall", "slow"];
+
+/** Whether an instance may have looked for others in vain. */
+const isLonely: Cause = (given, _, atMs) =>
+  !given.isCalm(atMs - REPORT_MS, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
+
+/** Whether a node may be unable to tell what other instances have had. */
+const mayHaveLost: Cause = (given, _, atMs) =>
+  !given.isCalm(0, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
+
+/** What each code of a `trouble` event needs. Workloads judge the codes that belong to one feature. */
+const CAUSES: Readonly<Record<string, Cause>> = {
+  ERR_ARBITER: after("store", "offline", ...STALLS),
+  ERR_CLOCK: ({ history }, _, atMs) => skewMs(history, atMs) > TOLERATED_MS,
+  ERR_DATABASE: after("store", "offline", ...STALLS),
+  ERR_DISCOVERY: after("discovery", "store", "offline", ...STALLS),
+  ERR_HALTED: (given, by, atMs) =>
+    isLonely(given, by, atMs) || given.history.faults.some(({ fromMs }) => fromMs <= atMs),
+  ERR_JOIN: (given, by, atMs) =>
+    isLonely(given, by, atMs) || given.lacksSeed(atMs - REPORT_MS, atMs),
+  ERR_LINK_BROKEN: (given, _, atMs) => !given.isConnected(atMs - REPORT_MS, atMs),
+  ERR_MEMORY_LOST: (given, _, atMs) =>
+    ruleOf(given.history.service) !== "database" && !given.isCalm(0, atMs),
+  ERR_SEPARATED: mayHaveLost,
+  ERR_SNAPSHOT: after("disk"),
+  ERR_TICK_SKIPPED: mayHaveLost,
+  ERR_TIMEOUT: isLonely,
+};
+
+export const calls: MakeWorkload = (history, given) => ({
+  open: () => ({}),
+  checkers: {
+    *"no internal error"() {
+      for (const text of history.uncaught) yield { text, atMs: history.endMs };
+      const errors = [
+        ...history.instances.flatMap((by) => by.reports.map((error) => ({ by, error }))),
+        ...history.calls.flatMap(({ by, error }) => (error ? { by, error } : [])),
+      ];
+      yield errors.length;
+      for (const { by, error } of errors.filter((it) => isInternal(it.error))) {
+        yield { text: `${by}: ${error.code}: ${error.message}`, atMs: error.atMs, by };
+      }
+    },
+
+    *"calls settle"() {
+      for (const call of history.calls) {
+        const { by, calledMs, settledMs } = call;
+        const atMs = Math.min(settledMs, by.exitMs, history.endMs);
+        yield 1;
+        if (!isOverdue(given(), call, atMs)) continue;
+        const text = `${describeCall(call)} was still waiting at ${ms(atMs)}`;
+        yield { text, atMs, sinceMs: calledMs, by, call };
+      }
+    },
+
+    *"calls succeed"() {
+      for (const call of history.calls) {
+        const { by, calledMs, settledMs, error, mayLack } = call;
+        const isOfClose = call.what.startsWith("node.close");
+        if (settledMs >= by.endMs && !isOfClose) continue;
+        if (!given().isCalm(calledMs, settledMs)) continue;
+        yield 1;
+        if (error === undefined || mayLack?.(calledMs, settledMs)) continue;
+        const text = `${describeCall(call)} failed with ${error.code}: ${error.message}`;
+        yield { text, atMs: settledMs, sinceMs: calledMs, by, call };
+      }
+    },
+
+    *"reports have causes"() {
+      for (const by of history.instances) {
+        yield 1;
+        for (const { code = "", message, atMs } of by.reports) {
+          if (CAUSES[code]?.(given(), by, atMs)) continue;
+          yield { text: `${by} reported ${code} at ${ms(atMs)}: ${message}`, atMs, by };
+        }
+      }
+    },
+
+    *"halts are reported"() {
+      yield history.interventions.filter(({ what }) => what === "forceLeave").length;
+      for (const by of history.silentHalts) {
+        yield { text: `${by} has halted without a report`, atMs: history.endMs, by };
+      }
+    },
+  },
+});
+
+function isInternal({ code, message }: SeenError): boolean {
+  return code === undefined || code === "ERR_INTERNAL" || message.includes("BUG:");
+}
+
+function isOverdue(given: Conditions, call: Call, atMs: number): boolean {
+  const { by, calledMs, timeoutMs, mayLack } = call;
+  if (timeoutMs !== undefined) {
+    return atMs > calledMs + LATE_SHARE * timeoutMs && !given.isStalled(by, calledMs, atMs);
+  }
+  // A call without a timeout ends once the service has been calm for as long as a node can take.
+  const waitMs = calledMs < by.readyMs ? START_MS : START_MS / 2;
+  const dueMs = given.calmFrom(calledMs, waitMs);
+  if (atMs <= dueMs || mayLack?.(atMs - waitMs, atMs)) return false;
+  // A lone gossip node waits while a listed address is silent, or a seed refuses connections.
+  const fromMs = atMs - waitMs;
+  const isListed = (it: Instance) =>
+    it !== by && given.listedMs(it) <= fromMs && it.serves(fromMs, atMs);
+  const mayBeLone =
+    !given.history.instances.some(isListed) &&
+    (given.hasSilentEntry(fromMs, atMs) || given.lacksSeed(fromMs, atMs));
+  return !(given.history.service.kind === "gossip" && calledMs < by.readyMs && mayBeLone);
+}
