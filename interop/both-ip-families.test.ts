@@ -2,14 +2,14 @@
  * Nodes whose seeds or lists have a name with an IPv4 and an IPv6 address, on real hosts with and
  * without IPv6.
  */
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import type { TestContext } from "vitest";
+import { evaluating, TestProcess } from "@hearsay/terminal/test/test-process";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { removeFolder } from "./test/remove-folder.ts";
 
@@ -133,14 +133,9 @@ describe.skipIf(lacksNamespaces)("gossip nodes on hosts with both IP families", 
     const peers = [0, 1].map(async (at) => {
       const script = `ip address add fd77::${at + 1}/64 dev eth0 nodad && exec "$@"`;
       const options = JSON.stringify({ listed, bind: binds[at] });
-      const node = [process.execPath, "--input-type=module", "--eval", LISTED_GOSSIP, options];
-      const [program, ...args] = network.within(at)("sh", "-c", script, "sh", ...node);
-      const child = spawn(program, args, {
-        cwd: import.meta.dirname,
-        stdio: ["ignore", "pipe", "inherit"],
-      });
-      onTestFinished(() => void child.kill("SIGKILL"));
-      return (await createInterface(child.stdout)[Symbol.asyncIterator]().next()).value as unknown;
+      const line = ["sh", "-c", script, "sh", ...evaluating(LISTED_GOSSIP, options)];
+      const place = { within: network.within(at), cwd: import.meta.dirname, showsErrors: true };
+      return new TestProcess(line, place).killedBy(onTestFinished).firstLine();
     });
     expect(await Promise.all(peers)).toEqual(expected.toReversed());
   });

@@ -179,6 +179,7 @@ test.skipIf(lacksPgBouncer())(
       expect(kinds).toEqual(new Set(["string", "undefined"]));
     }
     for (const { child } of site.serving) child.kill("SIGTERM");
-    for (const { ended, output } of site.serving) expect(await ended, output).toEqual([0, null]);
+    for (const { ended, output } of site.serving)
+      expect(await ended, output).toEqual({ status: 0, signal: null });
   },
 );

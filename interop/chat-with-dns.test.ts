@@ -1,5 +1,5 @@
 /** examples/chat in network namespaces, where dnsmasq plays the DNS of Compose, Fly.io and Railway. */
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,15 +10,15 @@ import { dnsDiscovery } from "hearsay/discovery";
 import { parse as parseToml } from "smol-toml";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { parse as parseYaml } from "yaml";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { freePort } from "../scripts/free-port.mjs";
 import { lacksProgram } from "../scripts/gate.mjs";
-import { DEPLOYMENT, fileOfChat, mounting, START_MS } from "./test/chat.ts";
+import { DEPLOYMENT, fileOfChat, mounting } from "./test/chat.ts";
 import type { Platform } from "./test/chat.ts";
 import { blockOf, callsOf, slowChat, variablesOf } from "./test/deploy-pages.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { removeFolder } from "./test/remove-folder.ts";
 import { playRollout } from "./test/rollout.ts";
-import { until } from "./test/until.ts";
 import type { Within } from "./test/within.ts";
 
 interface FlyToml {
@@ -52,25 +52,15 @@ async function serve(within: Within, flags: readonly string[]): Promise<() => Pr
     "--no-hosts",
     "--local=/#/",
   ];
-  const [program, ...more] = within("dnsmasq", ...alone, ...flags);
-  const child = spawn(program, more, { stdio: ["ignore", "ignore", "pipe"] });
-  const ended = once(child, "close");
-  let log = "";
-  child.stderr.on("data", (chunk: Buffer) => (log += chunk.toString()));
-  stopServer = () => (child.kill("SIGKILL"), ended);
-  const logs = (pattern: RegExp) =>
-    until(
-      () => `dnsmasq logs ${pattern}: ${log}`,
-      START_MS,
-      () => pattern.test(log),
-    );
+  const server = new TestProcess(["dnsmasq", ...alone, ...flags], { within });
+  stopServer = () => server.stop();
   // It logs this when it has read its hosts files.
   const loaded = /cleared cache|read \//u;
-  await logs(loaded);
+  await server.logs(loaded);
   return async () => {
-    log = "";
-    child.kill("SIGHUP");
-    await logs(loaded);
+    server.output = "";
+    server.kill("SIGHUP");
+    await server.logs(loaded);
   };
 }
 

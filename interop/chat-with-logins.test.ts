@@ -97,7 +97,7 @@ test("no user is logged out or listed twice in a rolling deployment", DEPLOYMENT
     const old = serving.shift() as Instance;
     old.child.kill("SIGTERM");
     await browseDuring(old.ended);
-    expect(await old.ended, old.output).toEqual([0, null]);
+    expect(await old.ended, old.output).toEqual({ status: 0, signal: null });
     for (const tab of tabs.filter(({ at }) => at === old)) {
       tab.socket.close();
       Object.assign(tab, openTab(tab.cookie));

@@ -1,10 +1,11 @@
 /** The recipes of docs/deploy.md for node:cluster and systemd. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { freePort } from "../scripts/free-port.mjs";
 import { lacksProgram } from "../scripts/gate.mjs";
 import { CHAT_ENV, DEPLOYMENT, START_MS } from "./test/chat.ts";
@@ -16,20 +17,14 @@ import type { Balancer } from "./test/visitors.ts";
 /** Starts commands without a shell, as systemd does, and collects their output. */
 function useProcesses() {
   const TMPDIR = temporaryFolder();
-  let printed = "";
+  const started: TestProcess[] = [];
   const run = (command: string, cwd: string, variables: Record<string, string>): ChildProcess => {
-    const [program = "", ...more] = command.split(" ");
     const env = { PATH: process.env["PATH"], TMPDIR, ...CHAT_ENV, ...variables };
-    const child = spawn(program, more, { cwd, env, stdio: ["ignore", "pipe", "pipe"] });
     // Workers of node:cluster exit with their primary, and share its output.
-    const closed = once(child, "close");
-    onTestFinished(async () => void (child.kill("SIGKILL"), await closed));
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (chunk: Buffer) => (printed += chunk.toString()));
-    }
-    return child;
+    started.push(new TestProcess(command.split(" "), { cwd, env }).killedBy(onTestFinished));
+    return started.at(-1)!.child;
   };
-  return { run, output: () => printed };
+  return { run, output: () => started.map(({ output }) => output).join("") };
 }
 
 test("node:cluster replaces its workers under load", DEPLOYMENT, async () => {

@@ -1,9 +1,9 @@
 /** An agent without the ring shows a halt and ends it, although it has started after the deaths and knows none of the dead. */
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { createNode } from "hearsay";
 import { expect, onTestFinished, test } from "vitest";
+import { evaluating, TestProcess } from "@hearsay/terminal/test/test-process";
 import { freePort } from "../scripts/free-port.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksSerf } from "./test/serf.ts";
@@ -20,9 +20,7 @@ for (const name of ["b", "c", "d"]) {
 `;
 
 function hearsay(...line: string[]): HearsayCommand {
-  const command = new HearsayCommand((...all) => all, ...line);
-  onTestFinished(() => command.kill());
-  return command;
+  return new HearsayCommand((...all) => all, ...line).killedBy(onTestFinished);
 }
 
 async function ended(command: HearsayCommand): Promise<HearsayCommand> {
@@ -36,12 +34,10 @@ test.skipIf(lacksSerf)("the command, the route and Serf's RPC each remove a vote
   onTestFinished(() => a.stop().catch(() => {}));
   // Under this policy the ring waits for each of the three.
   a.single("mail", () => {}, { policy: "none" });
-  const flags = ["--input-type=module", "--eval", DOOMED, a.address];
-  const doomed = spawn(process.execPath, flags, { cwd: import.meta.dirname, stdio: "inherit" });
-  onTestFinished(() => void doomed.kill("SIGKILL"));
+  const place = { cwd: import.meta.dirname, showsErrors: true };
+  const doomed = new TestProcess(evaluating(DOOMED, a.address), place).killedBy(onTestFinished);
   await until("four vote", 20_000, () => a.rings()[0]?.voters.length === 4);
-  doomed.kill("SIGKILL");
-  await once(doomed, "close");
+  await doomed.stop();
   await until("the halt is reported", 30_000, () => a.stats().rings.halted === 1);
   await until("the three are dead", 30_000, () => {
     return ["b", "c", "d"].every((name) => (a.member(name)?.state ?? "dead") === "dead");
@@ -50,8 +46,7 @@ test.skipIf(lacksSerf)("the command, the route and Serf's RPC each remove a vote
   const rpc = `127.0.0.1:${await freePort()}`;
   const own = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--rpc-addr", rpc];
   const agent = hearsay("agent", "--name", "agent", ...own, "--join", a.address, "--ready-json");
-  await until("the agent is ready", 20_000, () => agent.stdout.includes("\n"));
-  const { http } = JSON.parse(agent.stdout) as { http: string };
+  const { http } = JSON.parse(await agent.firstLine()) as { http: string };
   const metrics = async (): Promise<string> => (await fetch(`http://${http}/metrics`)).text();
   const sample = 'hearsay_halt_seconds{kind="ring",name="mail",reason="memberMissing"}';
   await expect.poll(metrics).toContain(sample);

@@ -1,11 +1,10 @@
 /** Processes of one machine that are told nothing about each other. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { appendFileSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "hearsay";
 import { expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { LOOPBACK } from "../scripts/gate.mjs";
 import { RUN_VARIABLE } from "../scripts/leftover-processes.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
@@ -80,15 +79,10 @@ const SUPERVISOR = '"$@" & read -r _; kill -KILL 0';
 function start(machine: string, cwd: string, ...line: string[]): { output: string } {
   const env = { TMPDIR: machine, [RUN_VARIABLE]: process.env[RUN_VARIABLE] };
   const words = ["-c", SUPERVISOR, "sh", process.execPath, ...line];
-  const child = spawn("/bin/sh", words, { cwd, env, detached: true });
-  const closed = once(child, "close");
-  const running = { output: "" };
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (text) => (running.output += text));
-  }
+  const running = new TestProcess(["/bin/sh", ...words], { cwd, env, detached: true });
   onTestFinished(async () => {
-    child.stdin.end();
-    await closed;
+    running.child.stdin?.end();
+    await running.ended;
   });
   return running;
 }

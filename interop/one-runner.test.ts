@@ -54,12 +54,12 @@ class Workers {
   }
 
   async kill(...names: string[]): Promise<void> {
-    await Promise.all(names.map((name) => this.of(name).kill()));
+    await Promise.all(names.map((name) => this.of(name).stop()));
     for (const by of names) this.deeds.push({ by, type: "frozen", at: machineMs() });
   }
 
   freeze(by: string): void {
-    this.of(by).signal("SIGSTOP");
+    this.of(by).kill("SIGSTOP");
     this.deeds.push({ by, type: "frozen", at: machineMs() });
   }
 
@@ -122,7 +122,7 @@ test.skipIf(lacksNamespaces)("the runner is cut off, and the next one is frozen"
   const second = workers.runner;
   workers.freeze(second);
   await workers.goOnWithout(second);
-  workers.of(second).signal("SIGCONT");
+  workers.of(second).kill("SIGCONT");
   await workers.areWhole();
   expect(workers.faults()).toEqual([]);
 });

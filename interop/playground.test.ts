@@ -1,13 +1,12 @@
 /** The playground in a real browser, where the production code runs in a worker. */
-import { spawn, spawnSync } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { createRequire } from "node:module";
 import { until } from "@hearsay/terminal/test/processes";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { isNightly, sized } from "../scripts/gate.mjs";
 import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
 
@@ -57,20 +56,19 @@ async function tabTo(page: Page, name: string, key = "Tab"): Promise<void> {
 }
 
 describe.skipIf(lacksChromium)("the playground", () => {
-  let server: ChildProcess;
+  let server: TestProcess;
   let browser: Browser;
   let url = "";
 
   beforeAll(async () => {
-    server = spawn(process.execPath, [SERVER], { stdio: ["ignore", "pipe", "inherit"] });
-    const [line] = (await once(server.stdout as NodeJS.ReadableStream, "data")) as [Buffer];
-    url = /http:\S+/.exec(line.toString())?.[0] ?? "";
+    server = new TestProcess([process.execPath, SERVER], { showsErrors: true });
+    url = await server.shows(/(http:\S+)\s/u);
     browser = await openChromium();
   });
 
   afterAll(async () => {
     await browser.close();
-    server.kill();
+    server.kill("SIGTERM");
   });
 
   async function open(hash = "", width = 1280): Promise<Page> {

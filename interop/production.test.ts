@@ -1,11 +1,11 @@
 /** Runs the program of docs/production.md. checks/packages/typed-examples.mjs compiles it. */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import type { ClientRequest } from "node:http";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { ask, DEPLOYMENT, HEARSAY_SECRET, START_MS } from "./test/chat.ts";
 import type { Door } from "./test/chat.ts";
 import { blockOf, temporaryFolder } from "./test/deploy-pages.ts";
@@ -16,21 +16,17 @@ import { until } from "./test/until.ts";
 function start(folder: string, name: string, variables: Record<string, string>) {
   const [PORT, METRICS_PORT] = [join(folder, name), join(folder, `${name}-metrics`)];
   const env = { HEARSAY_SECRET, HEARSAY_BIND: "127.0.0.1:0", PORT, METRICS_PORT, ...variables };
-  const child = spawn(process.execPath, ["server.mjs"], { cwd: folder, env });
-  const exit = once(child, "close");
-  onTestFinished(() => void child.kill("SIGKILL"));
-  let log = "";
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (log += chunk));
+  const child = new TestProcess([process.execPath, "server.mjs"], { cwd: folder, env });
+  child.killedBy(onTestFinished);
   const door = { socketPath: PORT };
   const monitoring = { door: { socketPath: METRICS_PORT } };
   const waitFor = (what: string, holds: () => boolean | Promise<boolean>) =>
-    until(() => `${name}: ${what}\n${log}`, START_MS, holds);
+    until(() => `${name}: ${what}\n${child.output}`, START_MS, holds);
   return {
     child,
-    exit,
     door,
     monitoring,
-    logs: (text: string) => waitFor(text, () => log.includes(text)),
+    logs: (text: string) => child.logs(text),
     isReady: () => waitFor("ready", async () => (await ask({ door }, "GET /ready")).status === 200),
     answers: (route: string, body: string) =>
       waitFor(body, async () => (await ask({ door }, route)).body === body),
@@ -79,7 +75,7 @@ test.skipIf(lacksPostgres())("the program of the production page", DEPLOYMENT, a
   a.child.kill("SIGTERM");
   const [response] = await once(write.end('["dark"]'), "response");
   expect(response.resume().statusCode).toBe(204);
-  expect(await a.exit).toEqual([0, null]);
+  expect(await a.child.ended).toEqual({ status: 0, signal: null });
   await b.reports('hearsay_members{state="left"} 1');
   await b.answers("GET /settings/theme", '["dark"]');
 
@@ -87,7 +83,7 @@ test.skipIf(lacksPostgres())("the program of the production page", DEPLOYMENT, a
   const failure = once(await beginWrite(b.door, "/settings/theme"), "error");
   b.child.kill("SIGTERM");
   expect(await failure).toMatchObject([{ code: "ECONNRESET" }]);
-  expect(await b.exit).toEqual([0, null]);
+  expect(await b.child.ended).toEqual({ status: 0, signal: null });
 
   // After a restart of all instances, the first response has the data.
   const c = start(folder, "c", { DATABASE_URL });

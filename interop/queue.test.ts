@@ -1,19 +1,19 @@
 /**
  * A campaign on a real Redis, with workers in processes of their own. One dies during its work.
  */
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { Command, PROGRAM } from "@hearsay/terminal/test/processes";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { lacksProgram, sized } from "../scripts/gate.mjs";
 import { freePort } from "../scripts/free-port.mjs";
 import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
-const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 const run = promisify(execFile);
 const SEEDS = sized(6, 30);
 
@@ -23,13 +23,10 @@ test.skipIf(lacksProgram("redis-server"))(
     const folder = mkdtempSync(join(tmpdir(), "hearsay-queue-"));
     const port = await freePort();
     const options = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", "", "--dir", folder];
-    const redis = spawn("redis-server", options, { stdio: "ignore" });
+    const redis = new TestProcess(["redis-server", ...options]);
     const url = `redis://127.0.0.1:${port}`;
-    const worker = (): ReturnType<typeof spawn> => {
-      const args = [PROGRAM, "sim", "worker", "--queue", url, "--workers", "1"];
-      return spawn(process.execPath, args, { stdio: "ignore" });
-    };
-    const workers: ReturnType<typeof spawn>[] = [];
+    const worker = () => new Command(["sim", "worker", "--queue", url, "--workers", "1"]);
+    const workers: Command[] = [];
     try {
       await until("Redis answers", 10_000, async () => {
         const { stdout } = await run("redis-cli", ["-p", `${port}`, "ping"]);

@@ -2,14 +2,14 @@
  * Runs the recipes of docs/recipes/ that need PostgreSQL. checks/packages/guides.mjs runs the
  * others, and checks/packages/typed-examples.mjs compiles all of them.
  */
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFile } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createNode } from "hearsay";
 import { postgres } from "hearsay/postgres";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { freePort } from "../scripts/free-port.mjs";
 import { ask, DEPLOYMENT, HEARSAY_SECRET, START_MS } from "./test/chat.ts";
 import { blockOf, temporaryFolder } from "./test/deploy-pages.ts";
@@ -21,6 +21,11 @@ const MINUTE = 60_000;
 const HOUR = 3_600_000;
 /** Several instances share the host. */
 const LOOPBACK = { HEARSAY_BIND: "127.0.0.1:0" };
+
+/** What follows `word` in each line that begins with it. */
+function linesOf({ output }: TestProcess, word: string): string[] {
+  return Array.from(output.matchAll(new RegExp(`^${word} (.+)\n`, "gmu")), ([, rest = ""]) => rest);
+}
 
 /** A user's project: a folder with the packages and the compiled program, and an empty database. */
 async function project(source: string) {
@@ -40,29 +45,9 @@ async function project(source: string) {
   /** Starts commands in a terminal. A signal reaches all of its processes, as Ctrl-C does. */
   function start(script: string, variables: Record<string, string> = LOOPBACK) {
     const env = { PATH, DATABASE_URL, HEARSAY_SECRET, ...variables };
-    const child = spawn("sh", ["-ec", script], { cwd, env, detached: true });
-    const exit = once(child, "close");
-    let log = "";
-    for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (log += text));
-    let hasExited = false;
-    child.once("close", () => (hasExited = true));
-    const signal = (name: NodeJS.Signals): void => {
-      if (!hasExited) process.kill(-Number(child.pid), name);
-    };
-    onTestFinished(async () => {
-      signal("SIGKILL");
-      await exit;
-    });
-    /** What follows `word` in each line that begins with it. */
-    const lines = (word: string): string[] =>
-      Array.from(log.matchAll(new RegExp(`^${word} (.+)\n`, "gmu")), ([, rest = ""]) => rest);
-    const logs = (text: string) =>
-      until(
-        () => `${text}\n${log}`,
-        START_MS,
-        () => log.includes(text),
-      );
-    return { exit, signal, lines, logs };
+    return new TestProcess(["sh", "-ec", script], { cwd, env, detached: true }).killedBy(
+      onTestFinished,
+    );
   }
 
   writeFileSync(join(cwd, "main.mts"), source);
@@ -105,8 +90,7 @@ describe.skipIf(lacksPostgres())("recipes", DEPLOYMENT, () => {
     await run(restore.join("\n"), api);
     await serves('["dark"]');
 
-    agent.signal("SIGINT");
-    await agent.exit;
+    await agent.stop("SIGINT");
     expect(await stored()).toBe('["dark"]');
   });
 
@@ -117,16 +101,15 @@ describe.skipIf(lacksPostgres())("recipes", DEPLOYMENT, () => {
     const [punctual, late] = [start(withClock(aheadMs)), start(withClock(aheadMs))];
     await Promise.all([punctual.logs("started"), late.logs("started")]);
 
-    late.signal("SIGSTOP");
+    late.kill("SIGSTOP");
     await punctual.logs("sending");
-    late.signal("SIGCONT");
-    const both = (word: string) => [punctual, late].flatMap(({ lines }) => lines(word));
+    late.kill("SIGCONT");
+    const both = (word: string) => [punctual, late].flatMap((one) => linesOf(one, word));
     await until("one sends what the other skips", START_MS, () =>
       both("skipping").some((due) => both("sending").includes(due)),
     );
 
-    for (const { signal } of [punctual, late]) signal("SIGTERM");
-    await Promise.all([punctual.exit, late.exit]);
+    await Promise.all([punctual.stop("SIGTERM"), late.stop("SIGTERM")]);
     expect(both("sending")).toEqual([...new Set(both("sending"))]);
     for (const due of both("sending")) expect(Date.parse(due) % MINUTE).toBe(0);
   });
@@ -137,12 +120,11 @@ describe.skipIf(lacksPostgres())("recipes", DEPLOYMENT, () => {
     const catchUp = async (): Promise<number[]> => {
       const instances = [start("exec node main.mjs"), start("exec node main.mjs")];
       const times = (word: string) =>
-        instances.flatMap(({ lines }) => lines(word)).map((text) => Date.parse(text));
+        instances.flatMap((one) => linesOf(one, word)).map((text) => Date.parse(text));
       await until("no run is overdue", START_MS, () =>
         times("next is").some((due) => due > Date.now()),
       );
-      for (const { signal } of instances) signal("SIGTERM");
-      await Promise.all(instances.map(({ exit }) => exit));
+      await Promise.all(instances.map((one) => one.stop("SIGTERM")));
       return times("sending");
     };
     const changeSchedule = async (byMs: number): Promise<number> => {
@@ -169,15 +151,15 @@ describe.skipIf(lacksPostgres())("recipes", DEPLOYMENT, () => {
   test("three processes never hold more than two permits, and outlive a crashed holder", async () => {
     const { start } = await project(blockOf("recipes/semaphore", "exports.mts"));
     const all = [1, 2, 3, 4].map(() => start("exec node main.mjs"));
-    const holder = () => all.find(({ lines }) => lines("start").length > 0);
+    const holder = () => all.find((one) => linesOf(one, "start").length > 0);
     await until("a process has a permit", START_MS, () => holder() !== undefined);
     const crashed = holder();
-    crashed?.signal("SIGKILL");
+    crashed?.kill("SIGKILL");
 
     const instances = all.filter((one) => one !== crashed);
-    for (const { exit } of instances) expect(await exit).toEqual([0, null]);
+    for (const { ended } of instances) expect(await ended).toEqual({ status: 0, signal: null });
     const times = (word: string) =>
-      instances.flatMap(({ lines }) => lines(word)).map((line) => Number(line.split(" at ")[1]));
+      instances.flatMap((one) => linesOf(one, word)).map((line) => Number(line.split(" at ")[1]));
     const [starts, ends] = [times("start"), times("end")];
     const holdersAt = (time: number): number =>
       starts.filter((at) => at <= time).length - ends.filter((at) => at <= time).length;

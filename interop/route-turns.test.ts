@@ -190,15 +190,15 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     { timeout: 900_000 },
     async () => {
       const monitor = agent.monitor();
-      await expect.poll(monitor.output).not.toBe("");
+      await expect.poll(() => monitor.stdout).not.toBe("");
       for (const [line, output] of rpcLines()) {
         const [command = "", ...flags] = line.split(" ");
         await measure(`serf ${line}`, async () => {
           expect.soft(await agent.rpc(command, flags), line).toContain(output);
         });
       }
-      await expect.poll(monitor.output).toContain("deploy");
-      monitor.end();
+      await expect.poll(() => monitor.stdout).toContain("deploy");
+      monitor.kill();
     },
   );
 

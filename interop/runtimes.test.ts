@@ -1,10 +1,9 @@
 /** One encrypted cluster of Node.js, Bun and Deno, which find each other by `createNode()`. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { lacks } from "../scripts/gate.mjs";
 import { HEARSAY_SECRET, START_MS } from "./test/chat.ts";
 import { removeFolder } from "./test/remove-folder.ts";
@@ -35,20 +34,15 @@ test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : 
       DO_NOT_TRACK: "1",
     };
     const commands = [[process.execPath], [process.execPath], ...lines];
-    const all = commands.map(([program = "", ...flags]) => {
-      const child = spawn(program, [...flags, PROGRAM, String(commands.length)], { env });
-      const one = { child, output: "", ended: once(child, "close") };
-      for (const stream of [child.stdout, child.stderr]) {
-        stream.on("data", (chunk: Buffer) => (one.output += chunk.toString()));
-      }
-      return one;
-    });
+    const all = commands.map(
+      (line) => new TestProcess([...line, PROGRAM, `${commands.length}`], { env }),
+    );
     try {
       const said = () => all.map(({ output }) => output).join("\n--\n");
       await until(said, 2 * START_MS, () => all.every(({ output }) => output.includes("all done")));
       for (const { output } of all) expect(output).toContain(", encrypts, ");
       const [crashed, ...survivors] = all;
-      crashed?.child.kill("SIGKILL");
+      crashed?.kill("SIGKILL");
       await until(said, 2 * START_MS, () =>
         survivors.every(({ output }) => output.includes("survived")),
       );
@@ -57,8 +51,7 @@ test.skipIf(lacks(isMissing ? "HEARSAY_RUNTIMES lacks a runtime: see .ci/run" : 
       await Promise.all(all.map(({ ended }) => ended));
       expect(readdirSync(join(TMPDIR, `hearsay-${process.getuid?.()}`))).toEqual([]);
     } finally {
-      for (const { child } of all) child.kill("SIGKILL");
-      await Promise.all(all.map(({ ended }) => ended));
+      await Promise.all(all.map((one) => one.stop()));
       removeFolder(TMPDIR);
     }
   },

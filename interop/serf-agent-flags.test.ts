@@ -3,13 +3,13 @@
  *
  * Each agent has a network of its own, so both can use Serf's usual ports.
  */
-import { execFile, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { removeFolder } from "./test/remove-folder.ts";
@@ -67,7 +67,7 @@ const TABLE: readonly Row[] = [
 describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", () => {
   let network: Namespaces;
   let folder: string;
-  const running = new Set<ChildProcess>();
+  const running = new Set<TestProcess>();
 
   beforeAll(() => {
     network = new Namespaces(2);
@@ -85,20 +85,21 @@ describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", (
     const own = mkdtempSync(join(folder, "agent-"));
     if (row.config !== undefined) writeFileSync(join(own, "a.json"), JSON.stringify(row.config));
     const flags = row.flags.replaceAll("DIR", own).split(" ");
-    const [agent, ...before] = PROGRAMS[at] as CommandLine;
-    const [program, ...line] = network.within(at)(agent, ...before, "agent", ...flags);
-    const child = spawn(program, line, { stdio: ["ignore", "pipe", "pipe"] });
-    running.add(child);
-    let output = "";
-    let status: number | string | undefined;
-    for (const stream of [child.stdout, child.stderr])
-      stream.on("data", (text) => (output += text));
-    child.once("close", (code, signal) => (status = code ?? signal ?? "killed"));
-    await until(`the agent runs or ends: ${output}`, 20_000, () => {
-      return status !== undefined || /Log data will now stream|is up at/u.test(output);
+    const child = new TestProcess([...PROGRAMS[at]!, "agent", ...flags], {
+      within: network.within(at),
     });
+    running.add(child);
+    await until(
+      () => `the agent runs or ends: ${child.output}`,
+      20_000,
+      () => {
+        return (
+          child.status !== undefined || /Log data will now stream|is up at/u.test(child.output)
+        );
+      },
+    );
     // Which status says that the flags are wrong is each program's own.
-    if (status !== undefined) return { isRefused: status !== 0 };
+    if (child.status !== undefined) return { isRefused: child.status !== 0 };
     const printed = await new Promise<string>((resolve) => {
       const [serf, ...words] = network.within(at)("serf", ...(row.ask ?? "members").split(" "));
       execFile(serf, words, { timeout: 120_000 }, (error, stdout, stderr) => {
@@ -106,10 +107,10 @@ describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", (
       });
     });
     child.kill(row.signal ?? "SIGTERM");
-    await until("the agent has ended", 20_000, () => status !== undefined);
+    await until("the agent has ended", 20_000, () => child.status !== undefined);
     running.delete(child);
     const answer = printed.replaceAll(network.address(at), "ADDRESS").replaceAll(/ +/gu, " ");
-    return { answer, status, ...written(own) };
+    return { answer, status: child.status, ...written(own) };
   };
 
   test.each(TABLE.map((row) => [`${row.flags} ${JSON.stringify(row.config ?? "")}`, row] as const))(

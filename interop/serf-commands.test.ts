@@ -6,13 +6,12 @@
  * comparison, and lines are sorted, because members answer in any order. With only two members,
  * gossip cannot miss one.
  */
-import { execFile, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { Command } from "@hearsay/terminal/test/processes";
 import { freePort } from "../scripts/free-port.mjs";
 import { isNightly } from "../scripts/gate.mjs";
 import { removeFolder } from "./test/remove-folder.ts";
@@ -22,7 +21,6 @@ import { until } from "./test/until.ts";
 
 const KEY = "MDEyMzQ1Njc4OWFiY2RlZg==";
 const NEXT_KEY = "ZmVkY2JhOTg3NjU0MzIxMA==";
-const COMMAND = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 
 interface Printed {
   readonly status: number;
@@ -128,7 +126,7 @@ const TABLE: readonly (readonly string[])[] = [
 
 describe.skipIf(lacksSerf)("serf's command line", () => {
   let theirs: SerfAgent;
-  let ours: ChildProcess;
+  let ours: Command;
   let rpc: string;
   let folder: string;
 
@@ -196,15 +194,12 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
       "--tag=role=web",
       ...HANDLERS.map((flag) => `-${flag}`),
     ];
-    const env = { ...process.env, HEARSAY_ENCRYPT: KEY, HEARSAY_RPC_AUTH: RPC_KEY };
-    ours = spawn(process.execPath, [COMMAND, "agent", ...options, ...more], {
-      env,
-      stdio: ["ignore", "pipe", "pipe"],
+    ours = new Command(["agent", ...options, ...more], {
+      HEARSAY_ENCRYPT: KEY,
+      HEARSAY_RPC_AUTH: RPC_KEY,
     });
-    let log = "";
-    for (const stream of [ours.stdout, ours.stderr]) stream?.on("data", (text) => (log += text));
     let lists: Outcome[] = [];
-    const found = (): string => `both list both, not ${JSON.stringify(lists)}\n${log}`;
+    const found = (): string => `both list both, not ${JSON.stringify(lists)}\n${ours.output}`;
     await until(found, 30_000, async () => {
       lists = await Promise.all([theirs.rpc, rpc].map((at) => run(at, ["members"])));
       return lists.every(({ lines }) => lines.length === 2);

@@ -5,11 +5,10 @@ import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { LOOPBACK, isNightly } from "../scripts/gate.mjs";
-import { startMember } from "./test/member-process.ts";
-import type { MemberProcess } from "./test/member-process.ts";
 import { lists } from "./test/mixed-cluster.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { probing } from "./test/chance.ts";
+import { TellingProcess } from "./test/telling-process.ts";
 import { until } from "./test/until.ts";
 
 /**
@@ -32,7 +31,7 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
   let first: SerfAgent;
   let second: SerfAgent;
   let ours: HearsayNode;
-  let process: MemberProcess;
+  let process: TellingProcess;
   const events: string[] = [];
 
   beforeAll(async () => {
@@ -90,7 +89,12 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
   });
 
   test("ours joins ours through theirs", async () => {
-    process = await startMember("ours-2", [second.address], { role: "worker" });
+    process = new TellingProcess("ours-2", {
+      seeds: [second.address],
+      tags: { role: "worker" },
+      secret: undefined,
+    });
+    await process.shows("started");
     await until("ours-1 lists ours-2", 5000, () => ours.member("ours-2")?.state === "alive");
     await until(
       "serf-1 lists ours-2",

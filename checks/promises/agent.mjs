@@ -2,9 +2,7 @@
  * Runs `hearsay agent` of any version in a separate process, on loopback.
  * @module
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
+import { TestProcess } from "../../packages/terminal/src/test/test-process.ts";
 import { commandOf } from "./baseline.mjs";
 
 /**
@@ -28,29 +26,20 @@ import { commandOf } from "./baseline.mjs";
  */
 export async function startAgent(project, name, options = [], cwd = project.folder) {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-json"];
-  const args = [commandOf(project), "agent", ...own, ...options];
-  const child = spawn(process.execPath, args, {
-    cwd,
-    // An encrypted agent needs a token or this variable.
-    env: { ...process.env, HEARSAY_HTTP_OPEN: "true" },
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  let log = "";
-  child.stderr.setEncoding("utf8").on("data", (text) => (log += text));
-  const closed = once(child, "close");
-  const [line] = await Promise.race([once(createInterface(child.stdout), "line"), closed]);
-  if (typeof line !== "string") throw new Error(`agent ${name} did not start:\n${log}`);
-  const { address, http } = JSON.parse(line);
+  // An encrypted agent needs a token or this variable.
+  const env = { ...process.env, HEARSAY_HTTP_OPEN: "true" };
+  const agent = new TestProcess(
+    [process.execPath, commandOf(project), "agent", ...own, ...options],
+    { cwd, env },
+  );
+  const { address, http } = JSON.parse(await agent.firstLine());
   return {
     name,
     address,
     http,
     ask: (route, body, method = body === undefined ? "GET" : "POST") =>
       ask(`http://${http}${route}`, body, method),
-    async end(signal) {
-      child.kill(signal);
-      await closed;
-    },
+    end: async (signal) => void (await agent.stop(signal)),
   };
 }
 

@@ -3,12 +3,12 @@
  * check makes about them. Each child process runs `programs/member.mjs`.
  * @module
  */
-import { fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { inspect, isDeepStrictEqual } from "node:util";
+import { TestProcess } from "../../packages/terminal/src/test/test-process.ts";
 import { copyPrograms } from "./baseline.mjs";
 import { PATIENT, until } from "./programs/shared.mjs";
 
@@ -211,43 +211,24 @@ export async function eventually(expected, read, what) {
  * @returns {Pick<Member, "call" | "kill">}
  */
 function spawnMember(file, options, log) {
-  const child = fork(file, [JSON.stringify(options)], {
-    execArgv: [],
-    serialization: "advanced",
-    stdio: ["ignore", "ignore", "pipe", "ipc"],
-  });
-  child.stderr?.setEncoding("utf8").on("data", log);
-  /**
-   * @type {Map<
-   *   number, (answer: { value?: unknown, error?: { code?: string, message: string } }) => void
-   * >}
-   */
-  const waiting = new Map();
-  let lastId = 0;
-  child.on("message", (/** @type {any} */ answer) => waiting.get(answer.id)?.(answer));
-  const closed = once(child, "close").then(() => {
-    for (const settle of waiting.values()) settle({ error: { message: "the process has ended" } });
-    return undefined;
-  });
+  const line = [process.execPath, file, JSON.stringify(options)];
+  const member = new TestProcess(line, { hasIpc: true, serialization: "advanced" });
+  member.child.stderr?.on("data", log);
+  const ended = member.ended.then(() => ({ error: { message: "the process has ended" } }));
   return {
-    call: (action, ...args) =>
-      new Promise((resolve, reject) => {
-        const id = ++lastId;
-        const fail = (/** @type {string} */ message) => waiting.get(id)?.({ error: { message } });
-        // Real time: a timeout for calls that hang.
-        const timer = setTimeout(fail, BOUND_MS, `no result within ${BOUND_MS} ms`);
-        waiting.set(id, ({ value, error }) => {
-          waiting.delete(id);
-          clearTimeout(timer);
-          if (error === undefined) return resolve(value);
-          const message = `${action} at ${options.name}: ${error.code ?? ""} ${error.message}`;
-          reject(Object.assign(new Error(message), error, { message }));
-        });
-        child.send({ id, action, args }, (error) => error && fail("the process has ended"));
-      }),
-    async kill() {
-      child.kill("SIGKILL");
-      await closed;
+    async call(action, ...args) {
+      // Real time: a timeout for calls that hang.
+      const late = sleep(
+        BOUND_MS,
+        { error: { message: `no result within ${BOUND_MS} ms` } },
+        { ref: false },
+      );
+      /** @type {{ value?: unknown, error?: { code?: string, message: string } }} */
+      const { value, error } = await Promise.race([member.ask({ action, args }), ended, late]);
+      if (error === undefined) return value;
+      const message = `${action} at ${options.name}: ${error.code ?? ""} ${error.message}`;
+      throw Object.assign(new Error(message), error, { message });
     },
+    kill: async () => void (await member.stop()),
   };
 }

@@ -1,14 +1,12 @@
 /** The stored samples of snapshots with logs and with disposable rows, and real crashes. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { createNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "../../packages/terminal/src/test/test-process.ts";
 import { sized } from "../../scripts/gate.mjs";
 import { sample } from "./samples.mjs";
 
@@ -88,16 +86,9 @@ test("a process that is killed while it appends or rewrites leaves every saved w
   const directory = newDirectory();
   const program = fileURLToPath(new URL("programs/write-log.mjs", import.meta.url));
   for (let round = 0; round < sized(4, 12); round++) {
-    const child = spawn(process.execPath, [program, directory], {
-      stdio: ["ignore", "pipe", "inherit"],
-    });
-    const exited = once(child, "exit");
-    let [saved, lines] = [0, 0];
-    for await (const line of createInterface({ input: child.stdout })) {
-      saved = Number(line);
-      if (++lines === 2 + (round % 7)) child.kill("SIGKILL");
-    }
-    await exited;
+    const child = new TestProcess([process.execPath, program, directory], { showsErrors: true });
+    await child.onLine(() => child.lines.length >= 2 + (round % 7) && child.kill()).ended;
+    const saved = Number(child.lines.at(-1));
     expect(saved).toBeGreaterThan(0);
     const content = await contentOf(directory);
     expect(content["count"]).toBeGreaterThanOrEqual(saved);

@@ -1,6 +1,4 @@
 /** Instances of examples/chat. */
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:http";
@@ -12,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import { io } from "socket.io-client";
 import type { Socket } from "socket.io-client";
 import { expect } from "vitest";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { until } from "./until.ts";
 import type { CommandLine } from "./within.ts";
 
@@ -83,28 +82,14 @@ export function ticksIn(output: string): string[] {
   return output.match(/^tick \S+$/gmu) ?? [];
 }
 
-export class Instance {
-  output = "";
+export class Instance extends TestProcess {
   readonly door: { readonly socketPath: string };
-  readonly child: ChildProcess;
-  readonly ended: Promise<unknown[]>;
 
   constructor(platform: Platform, place: number, socketPath: string) {
     const { line, env } = platform.at(place, [process.execPath, DESCRIBED_CHAT]);
-    const [program, ...more] = line;
-    const all = {
-      PATH: process.env["PATH"],
-      ...CHAT_ENV,
-      HEARSAY_SECRET,
-      PORT: socketPath,
-      ...env,
-    };
+    const all = { PATH: process.env["PATH"], ...CHAT_ENV, HEARSAY_SECRET, PORT: socketPath };
+    super(line, { env: { ...all, ...env } });
     this.door = { socketPath };
-    this.child = spawn(program, more, { env: all, stdio: ["ignore", "pipe", "pipe"] });
-    this.ended = once(this.child, "close");
-    for (const stream of [this.child.stdout, this.child.stderr]) {
-      stream?.on("data", (chunk: Buffer) => (this.output += chunk.toString()));
-    }
   }
 
   async listens(): Promise<void> {

@@ -9,11 +9,9 @@
  * Another list of kinds makes a cluster of eight Serf agents, with which a mixed one is compared.
  */
 import { randomBytes } from "node:crypto";
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { isNightly, LOOPBACK } from "../../scripts/gate.mjs";
 import { Namespaces } from "./namespaces.ts";
 import { SerfAgent } from "./serf.ts";
@@ -60,7 +58,7 @@ export class Eight {
   readonly #complaints: string[] = [];
   /** Deaths that killed members had reported. */
   readonly #deathsBefore: Record<Kind, number> = { serf: 0, ours: 0 };
-  #ghosts: ChildProcess | undefined;
+  #ghosts: TestProcess | undefined;
   #moved = 0;
 
   private constructor(kinds: readonly Kind[], isPatient: boolean) {
@@ -168,10 +166,9 @@ export class Eight {
     const place = this.#kinds.length;
     const tell = [...this.#kinds.keys()].map((i) => this.#seed(i));
     const how = JSON.stringify({ host: this.#network.address(place), count, key: this.#key, tell });
-    const [program, ...line] = this.#network.within(place)(process.execPath, GHOSTS, how);
-    const ghosts = spawn(program, line, { stdio: ["ignore", "pipe", "inherit"] });
-    this.#ghosts = ghosts;
-    await once(ghosts.stdout as NodeJS.EventEmitter, "data");
+    const within = this.#network.within(place);
+    this.#ghosts = new TestProcess([process.execPath, GHOSTS, how], { within, showsErrors: true });
+    await this.#ghosts.firstLine();
   }
 
   /**

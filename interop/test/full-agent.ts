@@ -5,8 +5,7 @@
  *
  * Left to itself, Serf would probe one member in a thousand once in a thousand rounds.
  */
-import { execFile, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { Agent, request } from "node:http";
 import type { IncomingMessage } from "node:http";
@@ -14,6 +13,7 @@ import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { freePort } from "../../scripts/free-port.mjs";
 import { isNightly, sized } from "../../scripts/gate.mjs";
 import { HearsayCommand } from "./hearsay-command.ts";
@@ -45,9 +45,8 @@ export class FullAgent {
   serf!: SerfAgent;
   /** Keys of the map `small`, which takes all room that is left. */
   smallKeys = 0;
-  #ghosts: ChildProcess | undefined;
-  #monitor: ChildProcess | undefined;
-  #told = "";
+  #ghosts: TestProcess | undefined;
+  #monitor: TestProcess | undefined;
   #port = 0;
   /** On a busy machine, the agent may close an idle connection just as it is used again. */
   readonly #client = new Agent({ keepAlive: isNightly });
@@ -57,8 +56,7 @@ export class FullAgent {
   /** An agent without members and maps. */
   static async start(name: string, heapMiB: number): Promise<FullAgent> {
     const agent = new FullAgent(name, heapMiB, `127.0.0.1:${await freePort()}`);
-    await until(`${name} is ready`, 30_000, () => agent.command.stdout.includes("\n"));
-    const { address, http } = JSON.parse(agent.command.stdout) as { address: string; http: string };
+    const { address, http } = JSON.parse(await agent.command.firstLine());
     agent.address = address;
     agent.#port = Number(http.split(":")[1]);
     return agent;
@@ -106,23 +104,21 @@ export class FullAgent {
     const probe = { via: this.serf.address, name: "full", address };
     const how = { host: "127.0.0.1", anyPorts: true, key: KEY, tagBytes: 400, probe };
     const line = JSON.stringify({ ...how, count: members - 2, tell: [address, this.serf.address] });
-    this.#ghosts = spawn(process.execPath, [GHOSTS, line], {
-      stdio: ["ignore", "pipe", "inherit"],
-    });
-    this.#ghosts.stdout?.on("data", (chunk: Buffer) => (this.#told += chunk.toString()));
+    this.#ghosts = new TestProcess([process.execPath, GHOSTS, line], { showsErrors: true });
     await until(`${members} members, and an answered probe`, 120_000, async () => {
       const stats = JSON.parse(await this.text("GET", "/v1/stats"));
       const { alive, suspect, dead } = stats.members;
       return alive + sized(suspect + dead, 0) === members && this.probes.answeredMs.length > 0;
     });
     // Until here, Serf itself was busy with the new members.
-    this.#told = "";
+    this.#ghosts.stdout = "";
   }
 
   /** What Serf was asked to probe, and how long each answer took. */
   get probes(): { asked: number; answeredMs: number[] } {
-    const answeredMs = [...this.#told.matchAll(/^answered (.+)\n/gmu)].map(([, ms]) => Number(ms));
-    return { asked: this.#told.match(/^asked$/gmu)?.length ?? 0, answeredMs };
+    const told = this.#ghosts?.stdout ?? "";
+    const answeredMs = [...told.matchAll(/^answered (.+)\n/gmu)].map(([, ms]) => Number(ms));
+    return { asked: told.match(/^asked$/gmu)?.length ?? 0, answeredMs };
   }
 
   /** The ms of CPU time of the longest turn since the last call. Only the nightly run has the meter. */
@@ -154,12 +150,8 @@ export class FullAgent {
   }
 
   /** Starts `serf monitor`. */
-  monitor(): { output: () => string; end: () => void } {
-    const child = spawn("serf", ["monitor", `-rpc-addr=${this.#rpc}`]);
-    let output = "";
-    child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
-    this.#monitor = child;
-    return { output: () => output, end: () => void child.kill("SIGKILL") };
+  monitor(): TestProcess {
+    return (this.#monitor = new TestProcess(["serf", "monitor", `-rpc-addr=${this.#rpc}`]));
   }
 
   async open(method: string, path: string, body = "", more = {}): Promise<IncomingMessage> {

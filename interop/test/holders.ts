@@ -1,9 +1,9 @@
 /** Processes of `holder.mjs` that share one arbiter, and the history of what they have held. */
-import { fork } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { join } from "node:path";
 import type { KubernetesArbiterOptions } from "hearsay/arbiters";
 import type { PoolConfig } from "pg";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import type { Run } from "./overlaps.ts";
 import { until } from "./until.ts";
 
@@ -26,7 +26,7 @@ export const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 export class Holders {
   readonly #store: Store;
   readonly #cluster = randomUUID();
-  readonly #children = new Map<string, ChildProcess>();
+  readonly #children = new Map<string, TestProcess>();
   readonly #addresses = new Map<string, string>();
   readonly #runs = new Map<string, Run>();
   readonly #troubles = new Set<string>();
@@ -57,9 +57,10 @@ export class Holders {
       membership: { probeIntervalMs: PROBE_INTERVAL_MS, probeTimeoutMs: PROBE_INTERVAL_MS / 2 },
     };
     const argument = JSON.stringify({ node, store: this.#store, ...settings });
-    const child = fork(new URL("./holder.mjs", import.meta.url), [argument], { execArgv: [] });
-    this.#children.set(name, child);
-    child.on("message", (report: Report) => this.#note(name, report));
+    const line = [process.execPath, join(import.meta.dirname, "holder.mjs"), argument];
+    const holder = new TestProcess(line, { hasIpc: true, showsErrors: true });
+    this.#children.set(name, holder);
+    holder.child.on("message", (report: Report) => this.#note(name, report));
     await this.until(`${name} has started`, () => this.#addresses.has(name));
   }
 

@@ -4,10 +4,10 @@
  * A socket stays in the namespace that it was made in. So the test listens, and gives the socket to
  * a process inside, which accepts there and connects here.
  */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
+import { evaluating, TestProcess } from "@hearsay/terminal/test/test-process";
 import type { Within } from "./within.ts";
 
 const PROGRAM = `
@@ -33,8 +33,11 @@ export async function relayTo(within: Within, innerPort: number): Promise<Relay>
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const [program, ...more] = within(process.execPath, "--input-type=module", "--eval", PROGRAM);
-  const child = spawn(program, more, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
+  const { child } = new TestProcess(evaluating(PROGRAM), {
+    within,
+    hasIpc: true,
+    showsErrors: true,
+  });
   child.send(innerPort, server);
   await once(child, "message");
   server.close();

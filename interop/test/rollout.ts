@@ -58,7 +58,8 @@ export async function playRollout(platform: Platform, rollout: Rollout): Promise
     for (const { child } of old) child.kill(signal);
     // Real time: the platform's grace period.
     const killer = setTimeout(() => old.forEach(({ child }) => child.kill("SIGKILL")), graceMs);
-    for (const { ended, output } of old) expect(await ended, output).toEqual([0, null]);
+    for (const { ended, output } of old)
+      expect(await ended, output).toEqual({ status: 0, signal: null });
     clearTimeout(killer);
     for (const [place, instance] of placed) if (old.includes(instance)) placed.delete(place);
   };

@@ -1,9 +1,9 @@
 /**
  * Real Serf agents, as processes with ports of their own on loopback.
  */
-import { execFile, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { TestProcess } from "@hearsay/terminal/test/test-process";
 import { freePort } from "../../scripts/free-port.mjs";
 import { isNightly, lacksProgram, PATIENCE_MS, sized } from "../../scripts/gate.mjs";
 import { until } from "./until.ts";
@@ -32,17 +32,13 @@ export async function queryUntil(
   expected: readonly string[],
 ): Promise<string> {
   const line = ["query", `-rpc-addr=${rpc}`, `-timeout=${PATIENCE_MS}ms`, ...words];
-  const child = spawn("serf", line, { stdio: ["ignore", "pipe", "inherit"] });
-  let output = "";
+  const query = new TestProcess(["serf", ...line], { showsErrors: true });
   try {
-    for await (const text of child.stdout.setEncoding("utf8")) {
-      output += text;
-      if (expected.every((part) => output.includes(part))) return output;
-    }
+    for (const part of expected) await query.shows(part, 2 * PATIENCE_MS);
+    return query.stdout;
   } finally {
-    child.kill("SIGKILL");
+    query.kill();
   }
-  throw new Error(`serf ${line.join(" ")} did not print ${JSON.stringify(expected)}:\n${output}`);
 }
 
 export interface SerfMember {
@@ -52,26 +48,23 @@ export interface SerfMember {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-export class SerfAgent {
+export class SerfAgent extends TestProcess {
   readonly name: string;
   readonly address: string;
-  readonly #rpc: string;
-  readonly #process: ChildProcess;
+  /** The address at which `serf` reaches the agent. */
+  readonly rpc: string;
   readonly #within: Within;
-  #log = "";
 
   private constructor(
-    { name, address, rpc }: { name: string; address: string; rpc: string },
-    process: ChildProcess,
+    place: { name: string; address: string; rpc: string },
+    line: string[],
     within: Within,
   ) {
-    this.name = name;
-    this.address = address;
-    this.#rpc = rpc;
-    this.#process = process;
+    super(line, { within });
+    this.name = place.name;
+    this.address = place.address;
+    this.rpc = place.rpc;
     this.#within = within;
-    process.stdout?.on("data", (chunk) => (this.#log += chunk));
-    process.stderr?.on("data", (chunk) => (this.#log += chunk));
   }
 
   /** Starts an agent and waits until it answers. */
@@ -116,29 +109,18 @@ export class SerfAgent {
       "-profile=local",
       "-log-level=debug",
     ];
-    const [program, ...line] = within("serf", "agent", ...flags, ...more.flatMap(patiently));
-    const process = spawn(program, line, { stdio: ["ignore", "pipe", "pipe"] });
-    const agent = new SerfAgent(place, process, within);
+    const agent = new SerfAgent(
+      place,
+      ["serf", "agent", ...flags, ...more.flatMap(patiently)],
+      within,
+    );
     const silence = (): string => `${name} answers\n${agent.log}`;
     await until(silence, 10_000, async () => (await agent.members()).length > 0);
     return agent;
   }
 
-  /** The address at which `serf` reaches the agent. */
-  get rpc(): string {
-    return this.#rpc;
-  }
-
-  get pid(): number {
-    return this.#process.pid as number;
-  }
-
-  get hasEnded(): boolean {
-    return this.#process.exitCode !== null || this.#process.signalCode !== null;
-  }
-
   get log(): string {
-    return this.#log;
+    return this.output;
   }
 
   /**
@@ -147,7 +129,7 @@ export class SerfAgent {
    * in progress logs an error, whatever the peers do.
    */
   get complaints(): string[] {
-    const [running = ""] = this.#log.split("[INFO] agent: requesting serf shutdown");
+    const [running = ""] = this.output.split("[INFO] agent: requesting serf shutdown");
     return running.split("\n").filter((line) => /\[(ERR|WARN)\]|panic/.test(line));
   }
 
@@ -223,7 +205,7 @@ export class SerfAgent {
 
   /** Names of user events that the agent has delivered, in order. */
   get userEvents(): string[] {
-    return [...this.#log.matchAll(/Received event: user-event: (\S+)/g)].map(
+    return [...this.output.matchAll(/Received event: user-event: (\S+)/g)].map(
       ([, name = ""]) => name,
     );
   }
@@ -238,17 +220,13 @@ export class SerfAgent {
     await this.#ask("force-leave", name);
   }
 
-  kill(signal: NodeJS.Signals = "SIGKILL"): void {
-    this.#process.kill(signal);
-  }
-
   async leave(): Promise<void> {
     await this.#ask("leave");
   }
 
   /** Runs a command of `serf` where the agent is. */
   #ask(command: string, ...more: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-    const [program, ...line] = this.#within("serf", command, `-rpc-addr=${this.#rpc}`, ...more);
+    const [program, ...line] = this.#within("serf", command, `-rpc-addr=${this.rpc}`, ...more);
     return run(program, line);
   }
 }

@@ -2,9 +2,7 @@
  * A hearsay node in its own process, which reports its events, and on request the members that it
  * sees.
  */
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { createInterface } from "node:readline";
+import { evaluating, TestProcess } from "@hearsay/terminal/test/test-process";
 import { LOOPBACK } from "../../scripts/gate.mjs";
 import { until } from "./until.ts";
 import type { Within } from "./within.ts";
@@ -51,29 +49,24 @@ export interface TellingOptions {
   readonly seeds?: readonly string[];
   readonly bind?: string;
   readonly advertise?: string;
+  readonly tags?: Readonly<Record<string, string>>;
+  readonly secret?: undefined;
   readonly tcpOnly?: boolean;
   readonly label?: string;
   readonly encryption?: { readonly keys: readonly string[] };
   readonly membership?: Readonly<Record<string, number>>;
 }
 
-export class TellingProcess {
+export class TellingProcess extends TestProcess {
   readonly name: string;
   /** All lines so far. */
   readonly told: Told[] = [];
-  readonly #child: ChildProcess;
 
   constructor(name: string, options: TellingOptions = {}, within: Within = (...line) => line) {
-    this.name = name;
     const argument = JSON.stringify({ name, ...LOOPBACK, secret: false, ...options });
-    const flags = ["--input-type=module", "--eval", PROGRAM, argument];
-    const [program, ...more] = within(process.execPath, ...flags);
-    this.#child = spawn(program, more, {
-      cwd: import.meta.dirname,
-      stdio: ["pipe", "pipe", "inherit"],
-    });
-    const lines = createInterface({ input: this.#child.stdout as NodeJS.ReadableStream });
-    lines.on("line", (line) => this.told.push(JSON.parse(line) as Told));
+    super(evaluating(PROGRAM, argument), { within, cwd: import.meta.dirname, showsErrors: true });
+    this.name = name;
+    this.onLine((line) => this.told.push(JSON.parse(line) as Told));
   }
 
   get address(): string | undefined {
@@ -88,35 +81,23 @@ export class TellingProcess {
     const since = this.told.length;
     const answer = (): Told | undefined =>
       this.told.slice(since).find(({ type }) => type === "alive members");
-    this.#child.stdin?.write("?\n");
+    this.tell("?");
     await until(`${this.name} answers`, 5000, () => answer() !== undefined);
     return answer() as Told;
   }
 
   /** Changes the keys of the node. */
   key(change: "install" | "use" | "remove", key: string): void {
-    this.#child.stdin?.write(`${change} ${key}\n`);
+    this.tell(`${change} ${key}`);
   }
 
   /** Leaves the cluster and ends. */
   leave(): void {
-    this.#child.stdin?.write("leave\n");
+    this.tell("leave");
   }
 
   /** Suspicions and deaths since line `since`, reported by itself and by others. */
   accusations(since = 0): Told[] {
     return this.told.slice(since).filter(({ type }) => ["suspect", "fail"].includes(type));
-  }
-
-  get hasEnded(): boolean {
-    return this.#child.exitCode !== null || this.#child.signalCode !== null;
-  }
-
-  get pid(): number {
-    return this.#child.pid as number;
-  }
-
-  kill(signal: NodeJS.Signals): void {
-    this.#child.kill(signal);
   }
 }

@@ -1,8 +1,5 @@
 /** A node with default options in a process of its own, with a job and a cron task under the policy `majority`. */
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
+import { evaluating, TestProcess } from "@hearsay/terminal/test/test-process";
 import type { Deed } from "./runs-judge.ts";
 import type { Within } from "./within.ts";
 
@@ -72,35 +69,21 @@ createInterface({ input: process.stdin }).on("line", (line) => orders[line]()).o
 
 export type Order = "leave" | "stop" | "job.stop" | "drop the tag" | "block" | "block in the task";
 
-export class WorkerProcess {
-  readonly #child: ChildProcess;
-  readonly #closed: Promise<unknown>;
-
+export class WorkerProcess extends TestProcess {
   constructor(
     options: { readonly name: string; readonly bind: string; readonly seeds: readonly string[] },
     within: Within,
     hear: (deed: Deed) => void,
   ) {
-    const flags = ["--input-type=module", "--eval", PROGRAM, JSON.stringify(options)];
-    const [program, ...more] = within(process.execPath, ...flags);
-    const stdio = ["pipe", "pipe", "inherit"] as const;
-    this.#child = spawn(program, more, { cwd: import.meta.dirname, stdio: [...stdio] });
-    this.#closed = once(this.#child, "close");
-    const lines = createInterface({ input: this.#child.stdout as NodeJS.ReadableStream });
-    lines.on("line", (line) => hear(JSON.parse(line) as Deed));
+    super(evaluating(PROGRAM, JSON.stringify(options)), {
+      within,
+      cwd: import.meta.dirname,
+      showsErrors: true,
+    });
+    this.onLine((line) => hear(JSON.parse(line) as Deed));
   }
 
   order(order: Order): void {
-    this.#child.stdin?.write(`${order}\n`);
-  }
-
-  signal(signal: "SIGSTOP" | "SIGCONT"): void {
-    this.#child.kill(signal);
-  }
-
-  /** Resolves when all of its lines are read. */
-  async kill(): Promise<void> {
-    this.#child.kill("SIGKILL");
-    await this.#closed;
+    this.tell(order);
   }
 }

@@ -6,11 +6,10 @@
  * `node checks/packages/installs/agent.mjs`.
  * @module
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { TestProcess } from "../../../packages/terminal/src/test/test-process.ts";
 import { pack } from "../packages.mjs";
 import { describe, run } from "../../gate/programs.mjs";
 import { Assertions } from "../../gate/report.mjs";
@@ -241,20 +240,15 @@ export async function checkAgent(bin, { agent }, assertions) {
   const isRight = version.stdout === `${agent.manifest.version}\n`;
   assertions.that(isRight, "the installed command prints its version", describe(version));
   const options = ["--name", "a", "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-json"];
-  const child = spawn(join(bin, "hearsay"), ["agent", ...options], {
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  const ended = once(child, "close");
-  const first = await Promise.race([once(child.stdout, "data"), ended]);
+  const running = new TestProcess([join(bin, "hearsay"), "agent", ...options]);
   try {
-    const { http } = JSON.parse(String(first[0]));
+    const { http } = JSON.parse(await running.firstLine());
     const members = await hearsay(bin, "members", "--http", http);
     assertions.that(members.code === 0, "an installed agent answers", describe(members));
   } catch (error) {
     assertions.that(false, "an installed agent starts", String(error));
   }
-  child.kill("SIGTERM");
-  await ended;
+  await running.stop("SIGTERM");
 }
 
 /**

@@ -3,10 +3,9 @@
  * an edit, and it runs only the new code.
  * @module
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { TestProcess } from "../../../packages/terminal/src/test/test-process.ts";
 import { freePort } from "../../../scripts/free-port.mjs";
 import { pack } from "../packages.mjs";
 import { Project } from "./project.mjs";
@@ -129,9 +128,7 @@ export async function editUnderEachServer(project, assertions) {
   }
 }
 
-class DevServer {
-  output = "";
-  #child;
+class DevServer extends TestProcess {
   #port;
   #probes = 0;
 
@@ -140,13 +137,10 @@ class DevServer {
    * @param {string} cwd
    * @param {number} port
    */
-  constructor([program = "", ...args], cwd, port) {
+  constructor(line, cwd, port) {
     const env = { PATH: process.env["PATH"], PORT: `${port}`, NEXT_TELEMETRY_DISABLED: "1" };
+    super(line, { cwd, env, detached: true });
     this.#port = port;
-    this.#child = spawn(program, args, { cwd, env, detached: true });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream.setEncoding("utf8").on("data", (text) => (this.output += text));
-    }
   }
 
   /**
@@ -171,13 +165,6 @@ class DevServer {
     if (heard !== `subscriber ${version}, watcher ${version}`) return `these were called: ${heard}`;
     const old = new RegExp(`\\[(?:job|cron) (?!${version})\\d\\]`, "u");
     return (old.exec(said) ?? /HearsayWarning.*/u.exec(this.output))?.[0];
-  }
-
-  async stop() {
-    const { pid, exitCode } = this.#child;
-    if (pid === undefined || exitCode !== null) return;
-    process.kill(-pid, "SIGKILL");
-    await once(this.#child, "close");
   }
 
   /** @param {number} version */

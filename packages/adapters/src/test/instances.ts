@@ -1,21 +1,12 @@
 /** Instances of a program, each in a process of its own, for tests that kill, pause and restart them. */
-import { fork } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { TestProcess } from "../../../terminal/src/test/test-process.ts";
 import { freePort } from "../../../../scripts/free-port.mjs";
-
-/** What a program answers to a question: `process.on("message", …)` gets `{ id, question }`, and sends `{ id, answer }`. */
-interface Answer {
-  readonly id: number;
-  readonly answer: unknown;
-}
 
 export class Instances {
   readonly #program: string;
   readonly #ports = new Map<string, number>();
-  readonly #processes = new Map<string, ChildProcess>();
-  readonly #open = new Map<number, (answer: unknown) => void>();
-  #count = 0;
+  readonly #processes = new Map<string, TestProcess>();
 
   /** The program gets the name of its instance, a port, and the ports of all instances as arguments. */
   constructor(program: URL) {
@@ -31,16 +22,12 @@ export class Instances {
   /** Starts an instance, also again, with the port that it had. Resolves when it answers. */
   async start(name: string): Promise<void> {
     const ports = [`${this.#ports.get(name)}`, [...this.#ports.values()].join()];
-    const child = fork(this.#program, [name, ...ports]);
-    this.#processes.set(name, child);
-    child.on("exit", (code, signal) => {
+    const line = [process.execPath, ...process.execArgv, this.#program, name, ...ports];
+    const instance = new TestProcess(line, { hasIpc: true, showsErrors: true });
+    this.#processes.set(name, instance);
+    instance.child.on("exit", (code, signal) => {
       // Otherwise the test would fail later, for what this instance has not done.
       if (signal !== "SIGKILL") throw new Error(`${name} has ended by itself: ${code ?? signal}`);
-    });
-    child.on("message", (message: object) => {
-      const { id, answer } = message as Answer;
-      this.#open.get(id)?.(answer);
-      this.#open.delete(id);
     });
     await this.ask(name, "ready");
   }
@@ -49,11 +36,9 @@ export class Instances {
     this.#processes.get(name)?.kill(signal);
   }
 
-  /** Resolves with the answer of an instance; never if it dies. */
-  ask<T>(name: string, question: unknown): Promise<T> {
-    const id = ++this.#count;
-    this.#processes.get(name)?.send({ id, question });
-    return new Promise<T>((resolve) => this.#open.set(id, (answer) => resolve(answer as T)));
+  /** The program gets `{ id, question }`, and sends `{ id, answer }`. Never resolves if it dies. */
+  async ask<T>(name: string, question: unknown): Promise<T> {
+    return (await this.#processes.get(name)!.ask<{ answer: T }>({ question })).answer;
   }
 
   end(): void {

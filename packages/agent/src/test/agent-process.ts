@@ -17,12 +17,7 @@ export async function startAgent(
 ): Promise<{ agent: Command; ready: Ready }> {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
   const agent = new Command(["agent", ...own, "--ready-json", ...more]);
-  onTestFinished(async () => {
-    agent.child.kill("SIGKILL");
-    await agent.ended;
-  });
-  await agent.shows(/\n/u);
-  return { agent, ready: JSON.parse(agent.stdout) };
+  return { agent, ready: JSON.parse(await agent.killedBy(onTestFinished).firstLine()) };
 }
 
 /** Waits until the agent sees a member in this state. */

@@ -4,10 +4,12 @@
  * They run what `npm run build` has made; `npm test` builds first.
  * @module
  */
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { TestProcess, until } from "./test-process.ts";
+import type { ProcessOptions } from "./test-process.ts";
+
+export { until };
 
 export const PROGRAM: string = fileURLToPath(
   new URL("../../../agent/bin/hearsay.js", import.meta.url),
@@ -16,67 +18,25 @@ export const PROGRAM: string = fileURLToPath(
 /** A bound for a test of processes that hangs, not for a slow one: other tests keep the machine busy. */
 export const PROCESS_TEST_MS = 300_000;
 
-/** An update that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
-const TIMEOUT_MS = 120_000;
-
-export class Command {
-  readonly child: ChildProcess;
-  readonly ended: Promise<{ status: number | null; signal: NodeJS.Signals | null }>;
-  stdout = "";
-  stderr = "";
-  #hasEnded = false;
-
-  constructor(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
+export class Command extends TestProcess {
+  constructor(
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+    options: ProcessOptions = {},
+  ) {
     if (!existsSync(PROGRAM)) throw new Error(`no ${PROGRAM}: run \`npm run build\` first`);
-    this.child = spawn(process.execPath, [PROGRAM, ...args], {
-      env: { ...process.env, NO_COLOR: "1", ...env },
+    const all = { ...process.env, NO_COLOR: "1", ...env };
+    super([process.execPath, PROGRAM, ...args], {
+      env: all,
       stdio: ["ignore", "pipe", "pipe"],
+      ...options,
     });
-    this.child.stdout?.on("data", (chunk: Buffer) => (this.stdout += chunk.toString()));
-    this.child.stderr?.on("data", (chunk: Buffer) => (this.stderr += chunk.toString()));
-    this.ended = new Promise((resolve) => {
-      this.child.once("close", (status, signal) => {
-        this.#hasEnded = true;
-        resolve({ status, signal });
-      });
-    });
-  }
-
-  /** Waits until stdout shows the pattern; a process that has ended will show nothing more. */
-  async shows(pattern: RegExp, boundMs: number = TIMEOUT_MS): Promise<void> {
-    await until(() => {
-      if (!pattern.test(this.stdout) && !this.#hasEnded) throw this.#missing(pattern);
-    }, boundMs);
-    if (!pattern.test(this.stdout)) throw this.#missing(pattern);
-  }
-
-  #missing(pattern: RegExp): Error {
-    return new Error(`no ${pattern} in stdout: ${this.stdout}\nstderr: ${this.stderr}`);
-  }
-}
-
-/** Tries again until it no longer throws. */
-export async function until(
-  check: () => void | Promise<void>,
-  boundMs: number = TIMEOUT_MS,
-): Promise<void> {
-  const began = Date.now();
-  for (;;) {
-    try {
-      return await check();
-    } catch (error) {
-      if (Date.now() - began > boundMs) throw error;
-    }
-    // Some checks start processes. Asking must not keep the machine busy.
-    const pauseMs = Math.min(50 + (Date.now() - began) / 8, 500);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
 /** Follows the events of a demo as its page does, from its first agent on. */
 export async function watchDemo(demo: Command): Promise<{ url: string; close(): Promise<void> }> {
-  await demo.shows(/in a browser: \S+\n/u);
-  const [, url = ""] = /in a browser: (\S+)/u.exec(demo.stdout) ?? [];
+  const url = await demo.shows(/in a browser: (\S+)\n/u);
   let events: Response | undefined;
   await until(async () => {
     events = await fetch(`${url}v1/events`);

@@ -1,9 +1,7 @@
 /** A real process whose signal handler calls `process.exit()`. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "../../../../terminal/src/test/test-process.ts";
 
 const PROGRAM = join(import.meta.dirname, "test/exits-after-signal.mjs");
 const POSTPONED = "process.exit() returns and takes effect later\nclosed";
@@ -17,15 +15,9 @@ test.skipIf(process.platform === "win32").each<[string, number, string, string]>
   ["another program exits at once, with a warning", 0, "explicit", WARNING],
   ["a program that closes its node gets no warning", 0, "awaits-close", "closed"],
 ])("%s, and the status is %i", async (_, status, traits, last) => {
-  const child = spawn(process.execPath, [PROGRAM, String(status), ...traits.split(" ")], {
-    timeout: 120_000,
-    killSignal: "SIGKILL",
-  });
-  const lines: string[] = [];
-  createInterface(child.stdout).on("line", (line) => {
-    lines.push(line);
-    if (line === "ready") child.kill("SIGTERM");
-  });
-  expect(await once(child, "close")).toEqual([status, null]);
-  expect(lines).toEqual(["ready", ...last.split("\n")]);
+  const line = [process.execPath, PROGRAM, String(status), ...traits.split(" ")];
+  const child = new TestProcess(line).killedBy(onTestFinished);
+  child.onLine((text) => text === "ready" && child.kill("SIGTERM"));
+  expect(await child.ended).toEqual({ status, signal: null });
+  expect(child.lines).toEqual(["ready", ...last.split("\n")]);
 });

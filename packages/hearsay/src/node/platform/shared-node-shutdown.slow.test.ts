@@ -1,11 +1,9 @@
 /** How real programs with the shared node exit. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
+import { TestProcess } from "../../../../terminal/src/test/test-process.ts";
 
 const PROGRAM = join(import.meta.dirname, "test/drains-at-signal.mjs");
 const POSTPONED =
@@ -33,14 +31,9 @@ test.skipIf(process.platform === "win32").each<[string, string, string[], unknow
 ])("a program that %s %s", async (program, _, expected, end) => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-drain-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const child = spawn(process.execPath, ["--no-warnings", PROGRAM, program], {
-    env: { ...process.env, TMPDIR: folder, HEARSAY_DISCOVERY: "local" },
-    stdio: ["pipe", "pipe", "inherit"],
-    timeout: 120_000,
-    killSignal: "SIGKILL",
-  });
-  const lines: string[] = [];
-  createInterface(child.stdout).on("line", (line) => lines.push(line));
-  const [status, signal] = await once(child, "close");
-  expect([lines, status ?? signal]).toEqual([expected, end]);
+  const env = { ...process.env, TMPDIR: folder, HEARSAY_DISCOVERY: "local" };
+  const line = [process.execPath, "--no-warnings", PROGRAM, program];
+  const child = new TestProcess(line, { env, showsErrors: true }).killedBy(onTestFinished);
+  await child.ended;
+  expect([child.lines, child.status]).toEqual([expected, end]);
 });

@@ -1,9 +1,7 @@
 /** How a real process ends when its nodes close. */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { describe, expect, test } from "vitest";
+import { TestProcess } from "../../../../terminal/src/test/test-process.ts";
 
 type Send = (signal: NodeJS.Signals) => void;
 
@@ -14,18 +12,10 @@ async function run(
   file = "signalled.mjs",
 ): Promise<{ lines: string[]; end: unknown }> {
   const program = join(import.meta.dirname, "test", file);
-  const child = spawn(process.execPath, [program, ...traits], {
-    stdio: ["ignore", "pipe", "inherit"],
-    timeout: 120_000,
-    killSignal: "SIGKILL",
-  });
-  const lines: string[] = [];
-  createInterface(child.stdout).on("line", (line) => {
-    lines.push(line);
-    onLine(line, (signal) => child.kill(signal));
-  });
-  const [status, signal] = (await once(child, "close")) as unknown[];
-  return { lines, end: status ?? signal };
+  const options = { showsErrors: true, timeout: 120_000, killSignal: "SIGKILL" } as const;
+  const child = new TestProcess([process.execPath, program, ...traits], options);
+  await child.onLine((line) => onLine(line, (signal) => child.kill(signal))).ended;
+  return { lines: child.lines, end: child.status };
 }
 
 const whenReady = (signal: NodeJS.Signals) => (line: string, send: Send) => {

@@ -1,11 +1,10 @@
 /** Evidence of exits, with real processes. */
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import fs, { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { TestProcess } from "../../../../terminal/src/test/test-process.ts";
 import type { NodeOptions } from "../../node/options/node-options.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { createNode } from "../../entry/index.ts";
@@ -18,11 +17,11 @@ const UNUSED_PID = 4_194_305;
 
 afterEach(() => void vi.restoreAllMocks());
 
-async function start(program: string, ...args: string[]) {
-  const child = spawn(program, args, { stdio: ["pipe", "pipe", "ignore"] });
-  onTestFinished(() => void child.kill("SIGKILL"));
-  const [line] = (await once(createInterface(child.stdout), "line")) as [string];
-  return { child, line };
+async function start(...words: string[]) {
+  const started = new TestProcess(words);
+  // A grandchild can keep the output open, so the test does not wait for its end.
+  onTestFinished(() => started.kill());
+  return { child: started.child, line: await started.firstLine() };
 }
 
 describe.runIf(process.platform === "linux")("the kernel", () => {
@@ -150,7 +149,7 @@ describe.skipIf(process.platform === "win32")("a member", () => {
     ["stop", true],
   ])("announces its own end by %s (TCP only: %s)", async (how, tcpOnly) => {
     const { child, reasons } = await pair(how, { tcpOnly });
-    child.stdin.write("now\n");
+    child.stdin!.write("now\n");
     await expect.poll(() => reasons).toEqual(["child exited"]);
   });
 
