@@ -52,8 +52,8 @@ const STATISTICS = [
 const PLANTED_IN_MODEL =
   "packages/hearsay/src/coordination/agreement/api/planted-faults.slow.test.ts";
 
-/** Trials of the large benchmarks at a small size. */
-const BENCHMARKS = ["hundreds", "thousand"].map((name) => `checks/packages/${name}.slow.test.ts`);
+/** A trial of the largest benchmark at a small size. */
+const BENCHMARK = "checks/packages/scale.slow.test.ts";
 
 /** Each case waits 5 s for a new agent's ring. `single.slow.test.ts` also tests `hearsay lock`. */
 const LOCK_COMMAND = "packages/agent/src/commands/lock.slow.test.ts";
@@ -67,7 +67,7 @@ export const NIGHT_ONLY = [
   ...MEASUREMENTS,
   ...STATISTICS,
   PLANTED_IN_MODEL,
-  ...BENCHMARKS,
+  BENCHMARK,
   LOCK_COMMAND,
   REPLACED_WORKERS,
 ];

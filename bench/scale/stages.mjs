@@ -1,5 +1,5 @@
 /**
- * The two environments in which `hundreds.mjs` runs its nodes: virtual time, and real sockets on
+ * The two environments in which `scale.mjs` runs its nodes: virtual time, and real sockets on
  * 127.0.0.1. Both can partition the network.
  * @module
  */
@@ -10,18 +10,19 @@ import { VirtualCluster } from "hearsay/sim";
 import { milliseconds } from "../harness/children.mjs";
 
 export class VirtualStage {
+  sharesEventLoops = false;
   startsAtOnce = 50;
   replacesAtOnce = Infinity;
   #cluster;
-  /** The nodes, keyed by name. */
-  #nodes = new Map();
+  #lost = [];
+  #survivors = [];
 
-  constructor(seed) {
-    this.#cluster = new VirtualCluster({ seed });
+  constructor(seed, network) {
+    this.#cluster = new VirtualCluster({ seed, ...(network && { network }) });
   }
 
   run(program) {
-    return this.#cluster.run(program, { within: "1h" });
+    return this.#cluster.run(program, { within: "2h" });
   }
 
   now() {
@@ -32,9 +33,8 @@ export class VirtualStage {
     return new Promise((resolve) => this.#cluster.setTimeout(resolve, ms));
   }
 
-  createNode(name, seeds) {
-    this.#nodes.set(name, this.#cluster.createNode({ name, seeds }));
-    return this.#nodes.get(name);
+  createNode(options) {
+    return this.#cluster.createNode(options);
   }
 
   /**
@@ -42,16 +42,27 @@ export class VirtualStage {
    * that never starts frees the closed node's memory.
    */
   forget({ name }) {
-    this.createNode(name);
+    this.createNode({ name });
   }
 
-  partition(some, others) {
-    const nodesOf = (side) => side.map(({ name }) => this.#nodes.get(name));
-    this.#cluster.partition(nodesOf(some), nodesOf(others));
+  partition(...sides) {
+    this.#survivors = sides.flat();
+    this.#cluster.partition(...[...sides, this.#lost].map((side) => side.map(({ name }) => name)));
   }
 
   repair() {
     this.#cluster.repair();
+    if (this.#lost.length > 0) this.partition(this.#survivors);
+  }
+
+  /** These hosts never answer again. */
+  isolate(lost, others) {
+    this.#lost.push(...lost);
+    this.partition(others);
+  }
+
+  kill(node) {
+    return this.#cluster.kill(node);
   }
 }
 
@@ -60,6 +71,8 @@ export class VirtualStage {
  * until the partition heals, and then deliver everything that they have held back.
  */
 export class SocketStage {
+  /** The doctor then judges the load of the machine, so its check runs only in virtual time. */
+  sharesEventLoops = true;
   /**
    * The nodes share a few cores. If more nodes started at once, they would respond so late that
    * they would suspect each other.
@@ -68,6 +81,7 @@ export class SocketStage {
   replacesAtOnce = 1;
   /** The addresses on one side of the partition. */
   #side = new Set();
+  #lost = new Set();
   #held = [];
 
   run(program) {
@@ -82,8 +96,8 @@ export class SocketStage {
     return sleep(ms);
   }
 
-  createNode(name, seeds) {
-    return createNode({ name, seeds, transport: this.#transport() });
+  createNode(options) {
+    return createNode({ ...options, transport: this.#transport() });
   }
 
   forget() {}
@@ -97,10 +111,19 @@ export class SocketStage {
     for (const act of this.#held.splice(0)) act();
   }
 
+  isolate(lost) {
+    for (const { address } of lost) this.#lost.add(address);
+  }
+
+  kill(node) {
+    return node.stop();
+  }
+
   #transport() {
     const sockets = udpTcp({ bind: "127.0.0.1:0" });
     let own;
-    const isCut = (to) => this.#side.has(own) !== this.#side.has(to);
+    const isCut = (to) =>
+      this.#side.has(own) !== this.#side.has(to) || this.#lost.has(own) || this.#lost.has(to);
     return {
       bind: async (listener) => (own = await sockets.bind(listener)),
       send: (to, bytes) => isCut(to) || sockets.send(to, bytes),

@@ -1,9 +1,10 @@
 /**
- * One instance of the application that `hundreds.mjs` runs. An instance's place (its index among
+ * One instance of the application that `scale.mjs` runs. An instance's place (its index among
  * the instances) determines its role. In a deployment, the instance's successor gets the same place
  * and a new name.
  * @module
  */
+import { diagnose } from "hearsay";
 
 const TOPICS = 1000;
 const SUBSCRIBERS = 3;
@@ -13,16 +14,20 @@ const SHARD_HOLDERS = 5;
  * owner, so its number of sockets depends on this value.
  */
 const REQUEST_KEYS = 4;
-export const JOBS = Array.from({ length: 50 }, (_, i) => `job-${i}`);
 /** Together with its id, a padded value has about 100 bytes. */
 const PADDING = "x".repeat(70);
 
+/** The accuracy that the manual states for the count of an aggregate. */
+const COUNT_TOLERANCE = 0.05;
+
 export class Instance {
+  /** The number of live members, according to the node's events. */
+  members = 1;
   maps = [];
   /** Whether all topics and maps of this instance are ready, and the instance is not closing. */
   isWorking = false;
   #place;
-  #size;
+  #plan;
   #note;
   #stage;
   #faults;
@@ -34,12 +39,13 @@ export class Instance {
   #calls = new Set();
   #sent = 0;
   #rounds = 0;
+  #aggregate;
 
   /** `note` adds an entry to the ledger. `faults` are the faults that have yet to be injected. */
-  constructor(node, place, { size, note, stage, faults }) {
+  constructor(node, place, { plan, note, stage, faults }) {
     this.node = node;
     this.#place = place;
-    this.#size = size;
+    this.#plan = plan;
     this.#note = note;
     this.#stage = stage;
     this.#faults = faults;
@@ -47,8 +53,18 @@ export class Instance {
 
   async join() {
     const { node } = this;
-    // Ignore `trouble` events, because the ledger checks their consequences.
-    node.on("trouble", () => {});
+    // A dead member can later be reported as left, and must not be subtracted twice.
+    const gone = new Set();
+    const onGone = ({ isSelf, member: { name } }) => {
+      if (!isSelf && !gone.has(name)) this.members--;
+      gone.add(name);
+    };
+    node.on("leave", onGone);
+    node.on("fail", onGone);
+    node.on("join", ({ isSelf, member }) => {
+      if (!isSelf) this.members++;
+      gone.delete(member.name);
+    });
     node.handle("work", ({ id }) => {
       this.#note("handled", id);
       return id;
@@ -57,11 +73,23 @@ export class Instance {
     await node.ready();
   }
 
-  async open(runsJobs) {
+  /** Resolves when the topics and maps are ready. The node must already know `atLeast` members. */
+  async open(runsJobs, atLeast) {
     const { node } = this;
+    if (this.members < atLeast)
+      this.#note(
+        "violate",
+        "nodes that were ready too early",
+        `${node.name} with ${this.members} members`,
+      );
+    if (!this.#plan.isBusy) this.#shareName();
     const policy = this.#faults.has("job") ? "all" : "majority";
-    for (const job of runsJobs ? JOBS : []) {
-      node.single(job, ({ signal }) => this.#run(job, signal), { ring: "jobs", policy });
+    const jobs = runsJobs ? this.#plan.jobs : 0;
+    for (let i = Number(this.#faults.has("runner")); i < jobs; i++) {
+      node.single(`job-${i}`, ({ signal }) => this.#run(`job-${i}`, signal), {
+        ring: "jobs",
+        policy,
+      });
     }
     this.maps = this.#mapNames().map((name) => node.map(name));
     await Promise.all([...this.#openTopics(), ...this.maps.map((map) => map.ready())]);
@@ -73,10 +101,7 @@ export class Instance {
     const round = this.#rounds++;
     if (this.#own.length > 0) this.#publish(this.#own[round % this.#own.length]);
     if (round % 2 === 0) this.#write(this.maps[1]);
-    this.#call("request", async (id) => {
-      const key = `${this.#place}/${round % REQUEST_KEYS}`;
-      this.#note("answered", id, await this.node.request("work", key, { id, padding: PADDING }));
-    });
+    void this.ask(`${this.#place}/${round % REQUEST_KEYS}`);
   }
 
   /**
@@ -93,6 +118,58 @@ export class Instance {
     if (this.maps.length > 2) this.#write(this.maps[2]);
   }
 
+  /** Asks the owner of a key. */
+  ask(key) {
+    const handler = this.#faults.delete("requests") ? "unknown" : "work";
+    return this.#call("request", async (id) => {
+      this.#note("answered", id, await this.node.request(handler, key, { id, padding: PADDING }));
+    });
+  }
+
+  /** Like `workForAll`, but the write needs no other replica, so it succeeds in a partition. */
+  async announce() {
+    await Promise.all([this.#publish("all"), this.#write(this.maps[0], 0)]);
+  }
+
+  /** One instance, the `changer`, changes everything that all others must then see. */
+  async beginChecks({ phase, changer }) {
+    const { node } = this;
+    this.#shareName();
+    const isCounted = !this.#faults.has("aggregate") || this.#place % 2 === 0;
+    this.#aggregate = isCounted ? node.aggregate("load", () => 1) : undefined;
+    if (node.name !== changer) return;
+    if (!this.#faults.has("tags")) await node.setTags({ phase });
+    if (!this.#faults.has("state")) node.state.set("phase", phase);
+    await this.announce();
+  }
+
+  passes(check, { phase, changer, names }) {
+    const { node } = this;
+    if (check === "tags") return node.member(changer)?.tags.get("phase") === phase;
+    if (check === "state")
+      return (
+        node.state.get(changer, "phase") === phase && node.state.members().length === names.length
+      );
+    if (check === "aggregate")
+      return (
+        !this.#aggregate || Math.abs(this.#aggregate.count / names.length - 1) <= COUNT_TOLERANCE
+      );
+    const wanted = new Set(this.#faults.has("members") ? [...names, "absent"] : names);
+    const alive = node.members().filter(({ state }) => state === "alive");
+    return alive.length === wanted.size && alive.every(({ name }) => wanted.has(name));
+  }
+
+  /** The doctor's findings about lost hosts are correct, so only those about running nodes count. */
+  async endChecks({ phase, changer, names }) {
+    this.#aggregate?.close();
+    if (this.node.name !== changer || this.#stage.sharesEventLoops) return;
+    const findings = diagnose({ reports: [await this.node.examine()], silent: [] });
+    for (const { isNote, about, sentence } of findings) {
+      if (!isNote && about.every((name) => names.includes(name)))
+        this.#note("violate", `doctor after ${phase}`, sentence);
+    }
+  }
+
   /** Stops working, and resolves when all pending calls have settled. */
   async rest() {
     this.isWorking = false;
@@ -104,7 +181,8 @@ export class Instance {
    * deployment and on both sides of a partition.
    */
   #mapNames() {
-    const [place, size] = [this.#place, this.#size];
+    if (!this.#plan.isBusy) return ["flags"];
+    const [place, size] = [this.#place, this.#plan.size];
     const shard = `shard-${place % Math.floor(size / SHARD_HOLDERS)}`;
     const holdsSettings = [0, size >> 1, size - 1].includes(place);
     return ["flags", shard, ...(holdsSettings ? ["settings"] : [])];
@@ -115,9 +193,9 @@ export class Instance {
    * ready.
    */
   #openTopics() {
-    const [place, size] = [this.#place, this.#size];
+    const [place, size] = [this.#place, this.#plan.size];
     const subscribed = ["all"];
-    for (let topic = 0; topic < TOPICS; topic++) {
+    for (let topic = 0; this.#plan.isBusy && topic < TOPICS; topic++) {
       const [publisher, ...subscribers] = placesOf(topic, size);
       if (publisher === place) this.#own.push(`topic-${topic}`);
       if (subscribers.includes(place)) subscribed.push(`topic-${topic}`);
@@ -128,7 +206,8 @@ export class Instance {
   async #subscribe(name) {
     const topic = this.node.topic(name);
     topic.subscribe(({ value: { id } }) => {
-      const isPlanted = (fault) => this.#rounds > 1 && this.#faults.delete(fault);
+      const isPlanted = (fault) =>
+        (this.#rounds > 1 || !this.#plan.isBusy) && this.#faults.delete(fault);
       if (isPlanted("loss")) return;
       if (isPlanted("repeat")) this.#note("delivered", this.node.name, name, id);
       this.#note("delivered", this.node.name, name, id);
@@ -138,16 +217,16 @@ export class Instance {
   }
 
   #publish(topic) {
-    this.#call("publish", async (id) => {
+    return this.#call("publish", async (id) => {
       const at = this.#stage.now();
       await this.node.topic(topic).publish({ id, padding: PADDING });
       this.#note("published", topic, id, at);
     });
   }
 
-  #write(map) {
-    this.#call("write", async (id) => {
-      if (!this.#faults.delete("write")) await map.set(id, PADDING, { copies: 1 });
+  #write(map, copies = 1) {
+    return this.#call("write", async (id) => {
+      if (!this.#faults.delete("write")) await map.set(id, PADDING, { copies });
       this.#note("written", map.name, id);
     });
   }
@@ -157,7 +236,12 @@ export class Instance {
     const at = this.#stage.now();
     const call = act(id).catch(({ message }) => this.#note("failed", `${what} ${id}`, at, message));
     this.#calls.add(call);
-    void call.then(() => this.#calls.delete(call));
+    return call.then(() => this.#calls.delete(call));
+  }
+
+  #shareName() {
+    const { name, state } = this.node;
+    if (state.get(name, "name") === undefined) state.set("name", name);
   }
 
   #run(job, signal) {

@@ -1,10 +1,10 @@
 /**
- * Measures the resources that a node of `hundreds.mjs` uses in one phase. CPU time and memory are
+ * Measures the resources that a node of `scale.mjs` uses in one phase. CPU time and memory are
  * measured per process, and divided by the number of nodes.
  * @module
  */
 import { sum } from "../harness/children.mjs";
-import { NO_TRAFFIC, tapMachines } from "./hundreds-traffic.mjs";
+import { NO_TRAFFIC, tapMachines } from "./traffic.mjs";
 import { digits } from "../harness/measure.mjs";
 
 /** Each node has one UDP socket and one listening TCP socket. */
@@ -19,6 +19,11 @@ export class Meter {
   /** The number of sockets of each node at each sample of this phase, keyed by node name. */
   #sockets = new Map();
   #cpu = process.cpuUsage();
+  #troubles = {};
+
+  countTrouble(code) {
+    this.#troubles[code] = (this.#troubles[code] ?? 0) + 1;
+  }
 
   /**
    * Samples the number of sockets of these nodes. Returns the nodes whose `stats()` disagree with
@@ -35,7 +40,7 @@ export class Meter {
   }
 
   /** Returns the measurements of the current phase, and begins the next phase. */
-  endPhase() {
+  endPhase(running) {
     const { user, system } = process.cpuUsage(this.#cpu);
     const nodes = Array.from(this.#sent, ([name, sent]) => {
       const before = this.#before.get(name) ?? NO_TRAFFIC;
@@ -46,7 +51,27 @@ export class Meter {
     const bytes = memoryBytes() - this.#emptyBytes;
     this.#sockets = new Map();
     this.#cpu = process.cpuUsage();
-    return { nodes, cpuMs: (user + system) / 1000, bytes };
+    const stats = running.map((node) => node.stats());
+    const drops = stats.flatMap(({ drops: counts, queues }) => {
+      return [
+        counts,
+        ...Object.entries(queues).map(([name, { dropped }]) => ({ [`${name} queue`]: dropped })),
+      ];
+    });
+    const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage();
+    const totals = {
+      peakGB: maxRSS / 1e6,
+      cpuMinutes: (userCPUTime + systemCPUTime) / 6e7,
+      troubles: this.#troubles,
+    };
+    return {
+      nodes,
+      cpuMs: (user + system) / 1000,
+      bytes,
+      links: sum(stats, "links"),
+      drops: merged(drops),
+      ...totals,
+    };
   }
 }
 
@@ -54,10 +79,13 @@ export class Meter {
  * Computes the table cells of one phase, keyed by column title, from the measurements of all
  * processes.
  */
-export function cellsOf(readings, size, seconds) {
+export function cellsOf(readings, size, seconds, wholeSeconds) {
   const nodes = readings.flatMap((reading) => reading.nodes);
   const rate = (field, unit = 1) => digits(sum(nodes, field) / size / seconds / unit);
   const busiest = (bytesOf) => digits(Math.max(...nodes.map(bytesOf)) / seconds / 1000);
+  const sent = nodes.map(({ work, membership, directory }) => ({
+    bytes: work + membership + directory,
+  }));
   const sockets = nodes.flatMap((node) => node.sockets).toSorted((a, b) => a - b);
   return {
     work: {
@@ -76,7 +104,31 @@ export function cellsOf(readings, size, seconds) {
       "CPU ms/s": digits(sum(readings, "cpuMs") / size / seconds),
       "memory MB": digits(sum(readings, "bytes") / size / 1e6),
     },
+    total: {
+      "s until all know": wholeSeconds === undefined ? "" : digits(wholeSeconds),
+      "bytes/s": digits(sum(sent, "bytes") / size / seconds),
+      "kB sent": digits(sum(sent, "bytes") / size / 1000),
+      "busiest kB": digits(Math.max(...sent.map(({ bytes }) => bytes)) / 1000),
+      "CPU ms": digits(sum(readings, "cpuMs") / size),
+      links: digits(sum(readings, "links") / size),
+    },
+    // The drops of the running nodes show which limits the cluster has exceeded.
+    soFar: {
+      "CPU minutes": digits(sum(readings, "cpuMinutes")),
+      "peak GB": digits(sum(readings, "peakGB")),
+      drops: merged(readings.map(({ drops }) => drops)),
+      troubles: merged(readings.map(({ troubles }) => troubles)),
+    },
   };
+}
+
+/** Adds up records of counts. */
+function merged(records) {
+  const total = {};
+  for (const [key, count] of records.flatMap(Object.entries)) {
+    if (count > 0) total[key] = (total[key] ?? 0) + count;
+  }
+  return total;
 }
 
 function memoryBytes() {

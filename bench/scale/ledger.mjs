@@ -1,5 +1,5 @@
 /**
- * The ledger compares what the nodes of `hundreds.mjs` were asked to do with what they did. It is
+ * The ledger compares what the nodes of `scale.mjs` were asked to do with what they did. It is
  * kept outside the nodes, and relies on none of their counters.
  * @module
  */
@@ -8,7 +8,7 @@
  * A subscriber that closes must have received every message that was published at least this long
  * before it closed.
  */
-const CLOSING_MS = 5000;
+export const CLOSING_MS = 5000;
 const EXAMPLES = 3;
 
 export class Ledger {
@@ -18,13 +18,13 @@ export class Ledger {
     writes: 0,
     requests: 0,
     "job runs": 0,
-    "calls failed in the partition": 0,
+    "calls failed in a fault": 0,
   };
   /** The times of the current entry and of the first entry. */
   #now;
   #startedAt;
   /**
-   * Calls are allowed to fail from the start of the partition until this time, when all nodes see
+   * Calls are allowed to fail from the start of a partition or a loss of hosts until this time, when all nodes see
    * each other again.
    */
   #cutEndsAt = -Infinity;
@@ -56,7 +56,8 @@ export class Ledger {
     const before = this.#count();
     for (const subscription of this.#subscriptions.values()) this.#checkSubscription(subscription);
     for (const holding of holdings) this.#checkHolder(holding);
-    for (const job of jobs) {
+    for (let i = 0; i < jobs; i++) {
+      const job = `job-${i}`;
       if (listOf(this.#runners, job).length === 0) this.violate("jobs without a runner", job);
     }
     /**
@@ -84,11 +85,11 @@ export class Ledger {
   }
 
   whole() {
-    this.#cutEndsAt = this.#now;
+    this.#cutEndsAt = Math.min(this.#cutEndsAt, this.#now);
   }
 
   failed(what, calledAt, message) {
-    if (calledAt <= this.#cutEndsAt) this.counts["calls failed in the partition"]++;
+    if (calledAt <= this.#cutEndsAt) this.counts["calls failed in a fault"]++;
     else this.violate("failed calls", `${what} at ${this.#timeOf(this.#now)}: ${message}`);
   }
 
@@ -134,7 +135,12 @@ export class Ledger {
 
   ended(job, name) {
     const runners = listOf(this.#runners, job);
-    runners.splice(runners.indexOf(name), 1);
+    if (runners.includes(name)) runners.splice(runners.indexOf(name), 1);
+  }
+
+  crashed(name) {
+    this.closing(name);
+    for (const job of this.#runners.keys()) this.ended(job, name);
   }
 
   #subscription(name, topic) {
