@@ -167,14 +167,34 @@ export class Conditions {
     return Math.min(...times);
   }
 
+  /** Whether DNS may have omitted a running instance in a period, although the manual forbids that. */
+  #isDropped({ machine }: Instance, fromMs: number, toMs: number): boolean {
+    const { service, faults } = this.history;
+    const isOutage = (it: Fault): boolean =>
+      it.kind === "offline" &&
+      it.machines.includes(machine) &&
+      it.fromMs + service.dropMs <= Math.min(toMs, it.toMs) &&
+      fromMs <= it.toMs;
+    return service.find === "dns" && faults.some(isOutage);
+  }
+
   /** With a provider that lists all instances, a node of `createNode` knows whom it has not reached. */
   #startsApart(newcomer: Instance): boolean {
     const { service, instances } = this.history;
-    if (service.kind === "node" && !isStatic(service)) return false;
     const [fromMs, toMs] = [newcomer.startMs, newcomer.startMs + NEW_RING_MS];
     const elders = instances.filter(
       (it) => it !== newcomer && it.startMs <= fromMs && fromMs < it.endMs,
     );
+    if (service.kind === "node" && !isStatic(service)) {
+      const isDropped = (elder: Instance): boolean =>
+        this.#isDropped(elder, fromMs, newcomer.readyMs);
+      const ready = elders.filter(({ readyMs }) => readyMs <= fromMs);
+      return (
+        ready.length > 0 &&
+        ready.every((it) => isDropped(it) || it.exitMs < newcomer.readyMs) &&
+        ready.some(isDropped)
+      );
+    }
     // Members of `createNode` also call their seeds.
     const isCalled = service.kind === "node" && this.listedMs(newcomer) <= fromMs;
     const isMet = (elder: Instance): boolean =>

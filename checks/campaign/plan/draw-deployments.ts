@@ -74,7 +74,9 @@ export class Deployment {
     const styles = ["in place", "no surge", "surge", "surge", "drain"];
     const style = dice.pick(this.service.policy === "quorum" ? styles.slice(0, 2) : styles);
     const end = isGraceful
-      ? dice.pick(["close", "close", "close", "close", "leave"])
+      ? this.service.kind === "node" && dice.oneIn(5)
+        ? "leave"
+        : "close"
       : dice.pick(["sigterm", "kill"]);
     const old = (dice.oneIn(3) ? this.running.toReversed() : [...this.running]).slice(
       0,

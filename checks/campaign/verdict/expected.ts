@@ -20,6 +20,7 @@ interface Expected {
 const RING_PROGRESS = /^(?:job has a runner|keys have owners|calls settle|calls succeed)$/u;
 const RING_SAFETY =
   /^(?:one runner|one holder|one owner|\w+ tokens grow|no tick twice|log\w+ hold|linearizable updates|one taker)$/u;
+const FIRST_COPY = /(?:complete copy|counters are exact)$/u;
 const LOST_DATA = /(?:kept writes|complete copy|counters are exact)$/u;
 
 /** Whether a missing write belongs to a value that only memory holds. */
@@ -60,12 +61,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       ),
   },
 
-  "a halted ring is replaced without a report": {
-    checkers: /^lost ticks are reported$/u,
-    applies: ({ sinceMs = 0, atMs }, { history }) =>
-      history.instances.every(({ readyMs, endMs }) => sinceMs < readyMs || endMs < atMs),
-  },
-
   "an update misses its own set": {
     checkers: /^calls keep their order$/u,
     applies: (_, { history }) => ruleOf(history.service) !== "database",
@@ -76,8 +71,14 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
     applies: ({ sinceMs = 0, atMs }, { given }) => !given.isCalm(sinceMs, atMs),
   },
 
+  "a first node without seeds is ready with empty maps": {
+    checkers: FIRST_COPY,
+    applies: ({ by }, { history: { service, instances } }) =>
+      ["first", "join"].includes(service.find) && by?.machine === "m1" && by !== instances[0],
+  },
+
   "a stale spare passes for a complete copy": {
-    checkers: /complete copy$/u,
+    checkers: FIRST_COPY,
     applies: ({ atMs, call }, { history: { service }, given }) =>
       service.kind === "node" && isInMemory(call, service) && !given.isConnected(atMs),
   },

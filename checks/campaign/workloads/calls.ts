@@ -34,6 +34,8 @@ const STALLS = ["pause", "stall", "slow"];
 const isLonely: Cause = (given, _, atMs) =>
   !given.isCalm(atMs - REPORT_MS, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
 
+const isOfNetwork: Cause = (given, _, atMs) => !given.isConnected(atMs - REPORT_MS, atMs);
+
 /** Whether a node may be unable to tell what other instances have had. */
 const mayHaveLost: Cause = (given, _, atMs) =>
   !given.isCalm(0, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
@@ -48,7 +50,8 @@ const CAUSES: Readonly<Record<string, Cause>> = {
     isLonely(given, by, atMs) || given.history.faults.some(({ fromMs }) => fromMs <= atMs),
   ERR_JOIN: (given, by, atMs) =>
     isLonely(given, by, atMs) || given.lacksSeed(atMs - REPORT_MS, atMs),
-  ERR_LINK_BROKEN: (given, _, atMs) => !given.isConnected(atMs - REPORT_MS, atMs),
+  ERR_LINK_BROKEN: isOfNetwork,
+  ERR_PATH_STALLED: isOfNetwork,
   ERR_MEMORY_LOST: (given, _, atMs) =>
     ruleOf(given.history.service) !== "database" && !given.isCalm(0, atMs),
   ERR_SEPARATED: mayHaveLost,

@@ -309,10 +309,10 @@ export function mapCosts({
   writes,
   sightings,
 }: MapRecord): Workload["costs"] & {} {
-  const { latencyMs, protocol } = history.service;
+  const { latencyMs } = history.service;
   return {
     /** Repair delivers every write in the end, so only its delay shows a broken broadcast. */
-    *[protocol === "plumtree" ? "delay of a write, latencies" : "delay of a rumor, ms"]() {
+    *"delay of a write, latencies"() {
       for (const { id, name, lifeMs, call } of values.isDurable ? [] : writes) {
         const { calledMs } = call;
         if (lifeMs < Infinity || !given().isSteady(calledMs - 5000, calledMs + SPREAD_MS)) continue;
@@ -321,7 +321,7 @@ export function mapCosts({
         )) {
           const seen = sightings.get(replica.value)?.find((it) => it.id === id);
           if (seen === undefined || replica.ready.settledMs + SPREAD_MS > calledMs) continue;
-          yield (seen.atMs - calledMs) / (protocol === "plumtree" ? Math.max(10, latencyMs) : 1);
+          yield (seen.atMs - calledMs) / Math.max(10, latencyMs);
         }
       }
     },

@@ -19,7 +19,7 @@ export const topics: MakeWorkload = (history, given) => {
   return {
     open(app) {
       const { node, instance: by } = app;
-      const rooms = new Set<string>();
+      const rooms = new Map<string, Topic<Uint8Array>>();
       const open = (name: string, wantsHistory: boolean): Topic<Uint8Array> =>
         node.topic(name, { encoding: bytesEncoding, ...(!wantsHistory && { history: false }) });
       const subscribe = (topic: Topic<Uint8Array>, name: string, wantsHistory: boolean) => {
@@ -79,8 +79,8 @@ export const topics: MakeWorkload = (history, given) => {
       ) => {
         const name = `room${room}`;
         if (rooms.has(name)) return;
-        rooms.add(name);
         const topic = open(name, wantsHistory);
+        rooms.set(name, topic);
         await use(topic, name);
         if (by.survives) await app.call(`${name}.close()`, async () => topic.close());
         rooms.delete(name);
@@ -92,7 +92,14 @@ export const topics: MakeWorkload = (history, given) => {
         requests: {
           publish: (count = "1", bytes = "16") =>
             publish(news, "news", Number(count), Number(bytes)),
-          notify: (room = app.pick(["0", "1"])) => inRoom(room, true, publish),
+          notify: (room = app.pick(["0", "1"])) => {
+            const listening = subscriptions.some(
+              (it) => it.by === by && it.name === `room${room}` && it.closedMs === Infinity,
+            );
+            return listening
+              ? publish(rooms.get(`room${room}`)!, `room${room}`)
+              : inRoom(room, true, publish);
+          },
           listen: (
             room = app.pick(["0", "1"]),
             past = app.pick(["history", "fresh"]),

@@ -157,10 +157,15 @@ export const updates: MakeWorkload = (history, given) => {
       const restock = async (): Promise<void> => {
         if (!isOpen) return;
         const key = `stock-${sequences.length}-${app.instance}`;
-        const take = () => map.set(key, 10).then(() => map.add(key, -1));
+        const open = map;
+        const take = async (): Promise<number> => {
+          await open.set("restocked", 1);
+          await open.set(key, 10);
+          return open.add(key, -1);
+        };
         const { call } = app.begin(`numbers.set(${key}, 10), add(-1)`, take, {
           ...terms,
-          timeoutMs: 2 * TIMEOUT_MS,
+          timeoutMs: 3 * TIMEOUT_MS,
         });
         sequences.push({ call, expected: 9 });
       };
@@ -206,11 +211,10 @@ export const updates: MakeWorkload = (history, given) => {
         );
         const losses = [...census.losses(), ...census.secondRings()];
         for (const second of rule === "default" && destructions.length === 0 ? added : []) {
-          const { calledMs: sinceMs } = added.find(({ seen }) => seen === second.seen) as Operation;
-          const atMs = second.returnedMs as number;
+          const first = added.find(({ seen }) => seen === second.seen) as Operation;
+          const [sinceMs, atMs] = [first.calledMs, second.returnedMs as number];
           yield 1;
-          if (sinceMs === second.calledMs || losses.some((it) => overlaps(it, sinceMs, atMs)))
-            continue;
+          if (first === second || losses.some((it) => overlaps(it, sinceMs, atMs))) continue;
           yield {
             text: `add() gave ${second.process} the number ${second.seen} again at ${ms(atMs)}`,
             atMs,
