@@ -1,9 +1,13 @@
 /** `gossip.map`, as an application uses it, in virtual time. */
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../../scripts/gate.mjs";
 import { textEncoding } from "../../../entry/gossip.ts";
 import { fill, form, launch, namesOf, simulated } from "../test/gossip-maps.ts";
 
-describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol) => {
+/** The gate tries one rumor protocol here, and all three in `gossip.slow.test.ts`. */
+const PROTOCOLS = (["plumtree", "pushpull", "push", "pull"] as const).slice(0, sized(2, 4));
+
+describe.each(PROTOCOLS)("%s", (protocol) => {
   test(
     "writes, deletions and expiries reach every node",
     simulated(async (cluster) => {
