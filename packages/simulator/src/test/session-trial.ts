@@ -37,7 +37,8 @@ export interface Tally {
 class SessionHistory {
   count = 0;
   isFinished = false;
-  open = 0;
+  /** The caller of each request that has not settled. */
+  readonly open: Map<number, HearsayNode> = new Map();
   readonly broken: string[] = [];
   /** Values that must still arrive, with the process that has sent them. */
   readonly owed = new Map<number, HearsayNode>();
@@ -91,6 +92,7 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
         return withBreaks(ports.transport(...where), breakable);
       };
       const node = new HearsayNode(resolveNodeOptions(options), { ...ports, transport });
+      clocks.set(node, ports.clock);
       return node;
     },
     program: (node, platform) => {
@@ -128,16 +130,21 @@ async function settle(cluster: VirtualCluster, history: SessionHistory): Promise
     const isOwed = (node: HearsayNode): boolean => living.has(node) || closed.has(node);
     return [...history.owed].filter(([, node]) => isOwed(node)).map(([id]) => id);
   };
-  const isQuiet = (): boolean => history.open === 0 && owed().length === 0;
+  const open = (): number =>
+    [...history.open.values()].filter((node) => clocks.get(node)?.isEnded !== true).length;
+  const isQuiet = (): boolean => open() === 0 && owed().length === 0;
   await cluster.until(isQuiet, { within: "90s" }).catch(() => {});
   history.throwIfBroken();
   const [gap] = history.gaps;
   if (gap !== undefined) throw new Error(`lost: value ${gap[0]}, though ${gap[1]} arrived`);
-  if (!isQuiet()) throw new Error(`lost: ${history.open} requests, and values ${owed().join(" ")}`);
+  if (!isQuiet()) throw new Error(`lost: ${open()} requests, and values ${owed().join(" ")}`);
 }
 
 /** Nodes whose `close` has ended without a trouble, and not by a kill. */
 const closed = new WeakSet<HearsayNode>();
+
+/** The clock of a node tells whether its process was killed, so that its calls never settle. */
+const clocks = new WeakMap<HearsayNode, Ports["clock"]>();
 
 const UNCONFIRMED = /^channel values: (\S+) has not confirmed the last (\d+) /u;
 
@@ -202,7 +209,7 @@ async function talk(talker: Talker): Promise<void> {
   const ask = async (to: string): Promise<void> => {
     const one = value();
     const isHasty = platform.random() < 0.2;
-    history.open++;
+    history.open.set(one.id, node);
     tally.requests++;
     try {
       const answer = await node.requestTo(to, "work", one, { timeoutMs: isHasty ? 15 : 10_000 });
@@ -213,7 +220,7 @@ async function talk(talker: Talker): Promise<void> {
       if (history.neverRan.has(one.id) && history.ran.has(one.id))
         history.broken.push(`ran: ${one.id}`);
     }
-    history.open--;
+    history.open.delete(one.id);
   };
   for (let step = 0; !history.isFinished; step++) {
     if (isEnded) return;
