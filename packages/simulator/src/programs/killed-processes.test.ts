@@ -141,6 +141,19 @@ test("outside `run`, a call of the test rejects, unless it had finished before t
   expect(await calls).toMatchObject([{ status: "fulfilled" }, { reason: { code: "ERR_STATE" } }]);
 });
 
+test("a handler that the test wakes after the kill answers nobody, and throws nothing", async () => {
+  const cluster = new VirtualCluster();
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"]);
+    b.handle("slow", () => cluster.sleep("2s"));
+    const request = a.requestTo("b", "slow", 0);
+    await cluster.sleep("1s");
+    await cluster.kill(b);
+    await expect(request).rejects.toMatchObject({ mayHaveRun: true });
+    await cluster.sleep("2s");
+  });
+});
+
 test("a program that kills itself gets no result of an earlier or later call", async () => {
   const cluster = new VirtualCluster();
   const settled = vi.fn<() => void>();

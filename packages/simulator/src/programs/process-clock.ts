@@ -37,6 +37,10 @@ export class ProcessClock implements Clock {
     return this.#loop.isEnded;
   }
 
+  get appearsEnded(): boolean {
+    return this.#loop.isEnded && caller() !== this.#loop;
+  }
+
   now(): Instant {
     return this.#loop.now();
   }

@@ -104,7 +104,7 @@ export class Lifecycle implements ShutdownNode {
   }
 
   get running(): RunningNode | undefined {
-    return this.#ports.clock.isEnded === true ? undefined : this.#running;
+    return this.#ports.clock.appearsEnded === true ? undefined : this.#running;
   }
 
   /** The state in a human-readable form. */
@@ -389,7 +389,7 @@ export class Lifecycle implements ShutdownNode {
 
   /** A simulated process can be killed in any state. */
   #isStopped(): boolean {
-    return this.#state === "stopped" || this.#ports.clock.isEnded === true;
+    return this.#state === "stopped" || this.#ports.clock.appearsEnded === true;
   }
 
   async #release(): Promise<void> {

@@ -34,6 +34,12 @@ export interface Clock {
    * @default false, because only a simulated process can exit while its objects remain in use
    */
   readonly isEnded?: boolean;
+  /**
+   * Like `isEnded`, but only for callers outside the process, to whom the node appears stopped. The
+   * node's own code never saw a stop, and must not fail if the test wakes it.
+   * @internal
+   */
+  readonly appearsEnded?: boolean;
   /** Calls back at `at` or slightly later. Returns a function that cancels the timer. */
   wake(at: Instant, callback: () => void): () => void;
   /**

@@ -565,7 +565,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   get #isStopped(): boolean {
-    return this.#stopped.signal.aborted || this.#ports.clock.isEnded === true;
+    return this.#stopped.signal.aborted || this.#ports.clock.appearsEnded === true;
   }
 
   #need(): Running {
