@@ -214,8 +214,9 @@ test.each(["partition", "crash"])(
     const cluster = new VirtualCluster({ seed: 1 });
     const runs: { name: string; signal: AbortSignal }[] = [];
     let max = 0;
+    const isAlive = (name: string) => cluster.nodes.some((node) => node.name === name);
     const running = (): string[] =>
-      runs.filter((run) => !run.signal.aborted).map((run) => run.name);
+      runs.filter((run) => !run.signal.aborted && isAlive(run.name)).map((run) => run.name);
     await cluster.form(["a", "b", "c"], {}, (node) => {
       node.on("trouble", () => {});
       node.single(
