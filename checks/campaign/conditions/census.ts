@@ -7,7 +7,7 @@
  */
 import { isStatic, ruleOf, seedMachines } from "../plan/plan.ts";
 import { overlaps } from "../run/history.ts";
-import type { History, Instance, Period } from "../run/history.ts";
+import type { History, Instance, Period, RingConditions } from "../run/history.ts";
 import { exitKnownMs } from "../run/providers.ts";
 import { NEW_RING_MS } from "./conditions.ts";
 import type { Conditions, Split } from "./conditions.ts";
@@ -69,7 +69,7 @@ interface Count {
   readonly isDisturbed: boolean;
 }
 
-export class Census {
+export class Census implements RingConditions {
   readonly voters: Voter[] = [];
   /** The periods in which the ring certainly worked, such as those of successful calls. */
   readonly service: Period[] = [];
@@ -83,6 +83,7 @@ export class Census {
     this.#history = history;
     this.#given = given;
     this.#keepsVotesAtClose = keepsVotesAtClose;
+    history.rings.push(this);
   }
 
   enter(instance: Instance): Voter {
@@ -130,6 +131,11 @@ export class Census {
       }
       return [];
     });
+  }
+
+  /** Whether the ring may lack at `toMs` what it has acknowledged at `fromMs`. */
+  mayForget(fromMs: number, toMs: number): boolean {
+    return [...this.losses(), ...this.secondRings()].some((it) => overlaps(it, fromMs, toMs));
   }
 
   /** Whether the ring must work at some time, without an operator. */

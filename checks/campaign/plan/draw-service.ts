@@ -65,7 +65,8 @@ function withOptions(base: Service, dice: Dice): Service {
     "quorum",
     "arbiter",
   ] as const;
-  const policy = hasDatabase(base) ? "default" : dice.pick(policies);
+  const drawn = hasDatabase(base) ? "default" : dice.pick(policies);
+  const policy = drawn === "quorum" && base.size === 1 ? "majority" : drawn;
   const isBare = !hasDatabase(base) && dice.oneIn(2);
   const find = isBare ? dice.pick(["seeds", "seeds", "first", "join"]) : base.find;
   return {

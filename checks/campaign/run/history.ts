@@ -94,6 +94,12 @@ export interface Call<Result = unknown> extends Terms {
   result?: Result;
 }
 
+/** What the manual allows one ring, given the operator's steps. */
+export interface RingConditions {
+  mayHalt(fromMs: number, toMs: number): boolean;
+  mayForget(fromMs: number, toMs: number): boolean;
+}
+
 export class History {
   readonly service: Service;
   readonly instances: Instance[] = [];
@@ -105,6 +111,7 @@ export class History {
   /** The instances whose halts the operator has ended, although they had reported none. */
   readonly silentHalts: Instance[] = [];
   readonly calls: Call[] = [];
+  readonly rings: RingConditions[] = [];
   /** Exceptions that would have ended a process. */
   readonly uncaught: string[] = [];
   readonly log: string[] = [];

@@ -72,9 +72,17 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
   },
 
   "a first node without seeds is ready with empty maps": {
-    checkers: FIRST_COPY,
+    checkers: /(?:complete copy|counters are exact|complete presence)$/u,
     applies: ({ by }, { history: { service, instances } }) =>
       ["first", "join"].includes(service.find) && by?.machine === "m1" && by !== instances[0],
+  },
+
+  "a graceful close makes a complete copy pass for partial": {
+    checkers: /^(?:calls succeed|reports have causes)$/u,
+    applies: ({ text, atMs }, { history: { service, instances } }) =>
+      service.kind === "node" &&
+      text.includes("ERR_SEPARATED") &&
+      instances.some(({ closeMs }) => closeMs <= atMs),
   },
 
   "a stale spare passes for a complete copy": {

@@ -36,6 +36,9 @@ const isLonely: Cause = (given, _, atMs) =>
 
 const isOfNetwork: Cause = (given, _, atMs) => !given.isConnected(atMs - REPORT_MS, atMs);
 
+const mayHaveHalted: Cause = ({ history }, _, atMs) =>
+  history.rings.some((ring) => ring.mayHalt(Math.max(0, atMs - REPORT_MS), atMs));
+
 /** Whether a node may be unable to tell what other instances have had. */
 const mayHaveLost: Cause = (given, _, atMs) =>
   !given.isCalm(0, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
@@ -46,17 +49,18 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_CLOCK: ({ history }, _, atMs) => skewMs(history, atMs) > TOLERATED_MS,
   ERR_DATABASE: after("store", "offline", ...STALLS),
   ERR_DISCOVERY: after("discovery", "store", "offline", ...STALLS),
-  ERR_HALTED: (given, by, atMs) =>
-    isLonely(given, by, atMs) || given.history.faults.some(({ fromMs }) => fromMs <= atMs),
+  ERR_HALTED: mayHaveHalted,
   ERR_JOIN: (given, by, atMs) =>
     isLonely(given, by, atMs) || given.lacksSeed(atMs - REPORT_MS, atMs),
   ERR_LINK_BROKEN: isOfNetwork,
   ERR_PATH_STALLED: isOfNetwork,
   ERR_MEMORY_LOST: (given, _, atMs) =>
-    ruleOf(given.history.service) !== "database" && !given.isCalm(0, atMs),
+    ruleOf(given.history.service) !== "database" &&
+    (!given.isCalm(0, atMs) || given.history.rings.some((it) => it.mayForget(0, atMs))),
   ERR_SEPARATED: mayHaveLost,
   ERR_SNAPSHOT: after("disk"),
-  ERR_TICK_SKIPPED: mayHaveLost,
+  ERR_TICK_SKIPPED: (given, by, atMs) =>
+    mayHaveLost(given, by, atMs) || mayHaveHalted(given, by, atMs),
   ERR_TIMEOUT: isLonely,
 };
 

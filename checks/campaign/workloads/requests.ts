@@ -13,7 +13,7 @@ export const requests: MakeWorkload = (history) => {
   const all: { call?: Call<number>; runs: number }[] = [];
   return {
     open(app) {
-      app.node.handle("work", async (id: number) => {
+      app.node.handle("echo", async (id: number) => {
         (all[id] as (typeof all)[number]).runs++;
         await app.sleep(20);
         return id;
@@ -21,7 +21,7 @@ export const requests: MakeWorkload = (history) => {
       const request = (): unknown => {
         const entry: (typeof all)[number] = { runs: 0 };
         const id = all.push(entry) - 1;
-        const ask = () => app.node.request<number>("work", `key-${id % 16}`, id);
+        const ask = () => app.node.request<number>("echo", `key-${id % 16}`, id);
         const { call, settled } = app.begin(`request(#${id})`, ask, { timeoutMs: TIMEOUT_MS });
         entry.call = call;
         return settled;

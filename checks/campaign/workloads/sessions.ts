@@ -8,7 +8,7 @@ import { createExpressSessionStore } from "@hearsay/adapters/express-session";
 import { Census } from "../conditions/census.ts";
 import { hasWrongClock } from "../conditions/clocks.ts";
 import { ruleOf } from "../plan/plan.ts";
-import { describeCall, hasSucceeded, ms, overlaps } from "../run/history.ts";
+import { describeCall, hasSucceeded, ms } from "../run/history.ts";
 import type { Call } from "../run/history.ts";
 import type { MakeWorkload } from "../run/workload.ts";
 
@@ -29,7 +29,7 @@ export const sessions: MakeWorkload = (history, given) => {
   function mayForget(fromMs: number, toMs: number): boolean {
     if (rule === "database") return false;
     if ((rule === "all" || rule === "arbiter") && !given().isCalm(fromMs, toMs)) return true;
-    return [...census.losses(), ...census.secondRings()].some((it) => overlaps(it, fromMs, toMs));
+    return census.mayForget(fromMs, toMs);
   }
 
   /** The reads that have not found a session between its login and its logout. */

@@ -33,7 +33,7 @@ export const ticks: MakeWorkload = (history, given) => {
     if (hasWrongClock(history, toMs)) return true;
     if (rule === "arbiter") return false;
     if (rule === "all" && !given().isCalm(fromMs, toMs)) return true;
-    return [...census.losses(), ...census.secondRings()].some((it) => overlaps(it, fromMs, toMs));
+    return census.mayForget(fromMs, toMs);
   }
 
   return {

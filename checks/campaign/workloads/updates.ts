@@ -209,12 +209,11 @@ export const updates: MakeWorkload = (history, given) => {
         const added = operations().filter(
           ({ f, returnedMs }) => f === "add" && returnedMs !== null,
         );
-        const losses = [...census.losses(), ...census.secondRings()];
         for (const second of rule === "default" && destructions.length === 0 ? added : []) {
           const first = added.find(({ seen }) => seen === second.seen) as Operation;
           const [sinceMs, atMs] = [first.calledMs, second.returnedMs as number];
           yield 1;
-          if (first === second || losses.some((it) => overlaps(it, sinceMs, atMs))) continue;
+          if (first === second || census.mayForget(sinceMs, atMs)) continue;
           yield {
             text: `add() gave ${second.process} the number ${second.seen} again at ${ms(atMs)}`,
             atMs,
