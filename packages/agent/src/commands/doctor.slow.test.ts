@@ -149,7 +149,7 @@ describe("hearsay doctor", () => {
   });
 
   it("tells an agent that accepts the connection and does not answer from one that is not there", async () => {
-    const deaf = createServer(() => {});
+    const deaf = createServer((socket) => socket.resume());
     await new Promise<void>((resolve) => deaf.listen(0, "127.0.0.1", resolve));
     const at = `127.0.0.1:${(deaf.address() as AddressInfo).port}`;
     const { status, stdout } = await doctor("--http", server.address, "--http", at);
