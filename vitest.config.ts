@@ -59,7 +59,8 @@ const SIMULATED = "test|graphql|node-cron|rate-limit|sessions";
 
 /** Slow tests outside `interop/` with real sockets, processes or timers. */
 const PROCESSES = [
-  "packages/agent/src/**/*",
+  // The alerts are tested on simulated clusters, which would take the processor from real ones.
+  "packages/agent/src/**/!(failure-alerts)",
   `packages/adapters/src/!(${SIMULATED})/**/*`,
   "packages/hearsay/src/**/platform/**/*",
   "packages/hearsay/src/runtime/host/*",

@@ -8,7 +8,7 @@ import type { HearsayNode, NodeOptions } from "hearsay";
 import type { GossipNode, GossipOptions } from "hearsay/gossip";
 import { around, VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { lacksProgram } from "../../../../../scripts/gate.mjs";
+import { lacksProgram, sized } from "../../../../../scripts/gate.mjs";
 import { PagedList } from "../../../../simulator/src/test/paged-list.ts";
 import { gossipFamilies, nodeFamilies } from "./metrics.ts";
 import type { Family } from "./metrics.ts";
@@ -16,6 +16,11 @@ import type { Family } from "./metrics.ts";
 const RULES = fileURLToPath(
   new URL("../../../../../deploy/prometheus/hearsay-alerts.yaml", import.meta.url),
 );
+
+const ROLLOUTS = [
+  [9, "close"],
+  [12, "stop"],
+] as const;
 
 const SPLIT = 'ALERTS{alertstate="firing",alertname="HearsayGossipSplit"}';
 
@@ -205,10 +210,7 @@ describe.skipIf(lacksProgram("promtool", "prometheus"))("the alerts", () => {
     expect(monitor.verify()).toBe("");
   });
 
-  test.each([
-    [9, "close"],
-    [12, "stop"],
-  ] as const)(
+  test.each(ROLLOUTS.slice(0, sized(1, 2)))(
     "do not fire for a deployment or a scale-down of %d pods that %s",
     async (count, how) => {
       const pods = new Pods();
