@@ -11,8 +11,18 @@ const cwd = join(import.meta.dirname, "plans");
 const read = (file: string): string => readFileSync(join(cwd, file), "utf8");
 const verdictOf = async (file: string) => judge(await runPlan(parsePlan(read(file))));
 
+/**
+ * The checkers allow some reports without demanding them. If a fix has added or removed such a
+ * report, its plan says so in a comment: `# Reported: CODE` or `# Not reported: CODE`.
+ */
 test.each(globSync("fixed/**/*.plan", { cwd }).toSorted())("%s passes", async (file) => {
-  expect(unexpected(await verdictOf(file)).map(describeFinding)).toEqual([]);
+  const text = read(file);
+  const run = await runPlan(parsePlan(text));
+  expect(unexpected(judge(run)).map(describeFinding)).toEqual([]);
+  const reported = run.history.instances.flatMap(({ reports }) => reports.map(({ code }) => code));
+  for (const [line, kind, code] of text.matchAll(/^# (Reported|Not reported): (\w+)$/gmu)) {
+    expect(reported.includes(code), line).toBe(kind === "Reported");
+  }
 });
 
 /** The first line of a plan is a comment with the name of its kind. */
