@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { sendHeartbeats, wantReadLease } from "../grants/leases.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { setRecord } from "../replicated-state.ts";
-import { abandonHistory, becomeLeaderless, leaveRing } from "./roles.ts";
+import { abandonHistory, becomeFollower, becomeLeaderless, leaveRing } from "./roles.ts";
 import { staggerOf } from "../consensus/election-rank.ts";
 
 test("a node that leaves becomes another voter without leases, and stores its tokens and ticks", () => {
@@ -74,6 +74,15 @@ test("without a policy, a leader that yields tells its followers, and reports no
     [{ to: "b", leaderName: "" }, { to: "c" }],
     [],
   ]);
+});
+
+test.for([
+  ["all", ["b", "c"]],
+  ["majority", []],
+] as const)("under %s, a leader that follows another leader tells %j", ([rule, told]) => {
+  const step = new LedRing(rule);
+  becomeFollower(step, "d");
+  expect(step.sent()).toMatchObject(told.map((to) => ({ to, type: "status", leaderName: "" })));
 });
 
 test("a leader that resigns releases the promises of its followers, and keeps its lease", () => {

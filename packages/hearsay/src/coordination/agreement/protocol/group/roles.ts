@@ -86,8 +86,9 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
     const ids = [...lead.writing, ...lead.writes.map(({ id }) => id)];
     for (const id of ids) step.notify({ type: "recorded", id, isCommitted: false });
     for (const name of lead.followers.keys()) step.relink(name);
-    // Sending the status releases the followers from their promises for this leader's read lease.
-    if (now < lead.promisesEndAt)
+    // Without heartbeats, only a status tells the followers that their leader has resigned. The
+    // status also releases them from their promises for this leader's read lease.
+    if (!isLeased(ring.rule) || now < lead.promisesEndAt)
       for (const name of lead.followers.keys()) if (name !== step.self) sendStatus(step, name);
   }
   if (leader === undefined) return;
@@ -165,11 +166,9 @@ export function abandonHistory(step: RingStep, winner: string): void {
   const mayHaveActed = hasRecords || (replicated !== undefined && isLongLeaderless(step));
   const isLent = step.cluster.acquiredRings.has(ring);
   const hasActed = isLeased(rule) && (committed !== undefined || (mayHaveActed && !isLent));
-  const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
   if (replicated !== undefined && isLeased(rule)) limitMemory(step, step.now);
   if (hasActed) abandonRecords(step);
   endState(step, true);
-  for (const name of followers) denyLeadership(step, name);
   if (hasActed) markFloorForeign(step.ring);
   reviewClaims(step);
   if (hasActed) step.notify({ type: "ringMemoryLost", cause: "foundedApart", names: [winner] });
