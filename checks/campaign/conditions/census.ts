@@ -38,8 +38,8 @@ export class Voter {
   }
 
   get readyMs(): number {
-    const { startMs, readyMs } = this.instance;
-    return this.fromMs < startMs + CHANGE_MS ? readyMs : Math.max(readyMs, this.fromMs + CHANGE_MS);
+    const { readyMs } = this.instance;
+    return this.fromMs <= readyMs ? readyMs : this.fromMs + CHANGE_MS;
   }
 
   get endMs(): number {
@@ -123,7 +123,18 @@ export class Census implements RingConditions {
       const members = instances.filter((it) => it.runs(atMs) && !isSilent(it.machine));
       return members.length > service.retired + seedMachines(service).filter(isSilent).length;
     };
+    // A node that has met an older member during its wait knows that the cluster is not new.
+    const hasMetVoter = ({ startMs, metMs }: Instance): boolean =>
+      this.voters.some(({ instance, readyMs, endMs }) => {
+        const atMs = metMs.get(instance.name) ?? Infinity;
+        const isSettled =
+          readyMs + NEW_RING_MS + CHANGE_MS <= startMs && !given.mayBeApart(instance, startMs);
+        return (
+          isSettled && atMs < startMs + NEW_RING_MS - IN_FLIGHT_MS && startMs + NEW_RING_MS < endMs
+        );
+      });
     return given.splits.flatMap((split) => {
+      if (hasMetVoter(split.founder)) return [];
       const lastMs = Math.min(split.toMs, this.#history.now());
       for (let fromMs = split.fromMs + NEW_RING_MS; fromMs < lastMs; fromMs += 250) {
         if (outnumbersSilence(split.founder, fromMs + 250))
@@ -136,6 +147,14 @@ export class Census implements RingConditions {
   /** Whether the ring may lack at `toMs` what it has acknowledged at `fromMs`. */
   mayForget(fromMs: number, toMs: number): boolean {
     return [...this.losses(), ...this.secondRings()].some((it) => overlaps(it, fromMs, toMs));
+  }
+
+  /** The manual: a new voter that continues a map from its closing voters refuses the older tokens. */
+  mayReportLoss(atMs: number): boolean {
+    const entersAtClose = ({ fromMs }: Voter): boolean =>
+      fromMs <= atMs &&
+      this.voters.some(({ endMs, goneMs }) => endMs <= fromMs && fromMs <= goneMs);
+    return this.mayForget(0, atMs) || (this.#hasVotesOnDisk && this.voters.some(entersAtClose));
   }
 
   /** Whether the ring must work at some time, without an operator. */

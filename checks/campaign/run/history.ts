@@ -27,6 +27,8 @@ export class Instance {
   exitMs = Infinity;
   /** Whether it exited without a complete `close()`. */
   isCrash = false;
+  /** When it first listed each other member, by name. */
+  readonly metMs = new Map<string, number>();
   /** Its `trouble` events. */
   readonly reports: SeenError[] = [];
 
@@ -97,7 +99,7 @@ export interface Call<Result = unknown> extends Terms {
 /** What the manual allows one ring, given the operator's steps. */
 export interface RingConditions {
   mayHalt(fromMs: number, toMs: number): boolean;
-  mayForget(fromMs: number, toMs: number): boolean;
+  mayReportLoss(atMs: number): boolean;
 }
 
 export class History {

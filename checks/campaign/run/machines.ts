@@ -156,6 +156,9 @@ export class Machines {
         ? (release.node(this.#nodeOptions(instance), ports) as HearsayNode)
         : (new release.Gossip(this.#gossipOptions(instance), ports) as unknown as HearsayNode);
     this.#plant?.(node, this, instance);
+    if (this.#service.kind === "node") {
+      node.on("join", ({ member }) => instance.metMs.getOrInsert(member.name, this.cluster.now()));
+    }
     node.on("trouble", ({ error }) => {
       if (instance.exitMs < Infinity) return;
       instance.reports.push(this.history.errorOf(error));

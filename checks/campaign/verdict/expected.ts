@@ -61,6 +61,15 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       ),
   },
 
+  "voters that leave together over a slow network report a timeout": {
+    checkers: /^reports have causes$/u,
+    applies: ({ text, atMs }, { history: { service, instances } }) =>
+      text.includes("waiting for the leave from ring") &&
+      service.latencyMs >= 40 &&
+      instances.filter(({ closeMs, exitMs }) => closeMs <= atMs && atMs - 2000 <= exitMs).length >
+        1,
+  },
+
   "an update misses its own set": {
     checkers: /^calls keep their order$/u,
     applies: (_, { history }) => ruleOf(history.service) !== "database",

@@ -56,7 +56,7 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_PATH_STALLED: isOfNetwork,
   ERR_MEMORY_LOST: (given, _, atMs) =>
     ruleOf(given.history.service) !== "database" &&
-    (!given.isCalm(0, atMs) || given.history.rings.some((it) => it.mayForget(0, atMs))),
+    (!given.isCalm(0, atMs) || given.history.rings.some((it) => it.mayReportLoss(atMs))),
   ERR_SEPARATED: mayHaveLost,
   ERR_SNAPSHOT: after("disk"),
   ERR_TICK_SKIPPED: (given, by, atMs) =>

@@ -6,6 +6,7 @@
  */
 import { bytesEncoding } from "hearsay";
 import type { Topic } from "hearsay";
+import { REPAIR_MS } from "../conditions/copies.ts";
 import type { MakeWorkload } from "../run/workload.ts";
 import { topicCheckers, topicCosts } from "./topic-checkers.ts";
 import type { Subscription, TopicRecord } from "./topic-checkers.ts";
@@ -115,6 +116,12 @@ export const topics: MakeWorkload = (history, given) => {
         finish: () => publish(news, "news"),
       };
     },
+    // Beyond the limits of its log, a node reports its losses in rounds.
+    hasRecovered: () =>
+      history.service.maxCount === 0 ||
+      messages.every(
+        ({ call }) => Math.min(call.settledMs, call.by.exitMs) + 2 * REPAIR_MS < history.now(),
+      ),
     checkers: topicCheckers(record),
     costs: topicCosts(record),
   };
