@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { seeds } from "../../scripts/gate.mjs";
 import { drawPlan } from "./plan/draw.ts";
-import { runPlan } from "./run/operator.ts";
+import { runPlan } from "./run/run.ts";
 import { Tally } from "./verdict/tally.ts";
 import { judge } from "./verdict/verdict.ts";
 

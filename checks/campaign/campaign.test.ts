@@ -4,10 +4,9 @@ import { drawPlan } from "./plan/draw.ts";
 import { CHOICES, formatPlan, hasDefaultOptions, parsePlan } from "./plan/plan.ts";
 import type { Plan } from "./plan/plan.ts";
 import { shrinkPlan } from "./plan/shrink.ts";
-import { FAULT_KINDS } from "./run/faults.ts";
-import { runPlan } from "./run/operator.ts";
+import { FAULT_KINDS } from "./plan/step.ts";
+import { runPlan } from "./run/run.ts";
 import { exceededBounds } from "./verdict/costs.ts";
-import { judge, unexpected } from "./verdict/verdict.ts";
 import { WORKLOADS } from "./workloads/index.ts";
 
 const verbsOf = ({ steps }: Plan) => steps.map((step) => step.split(" ")[0]!);
@@ -57,10 +56,12 @@ test.each(["service size=two", "service colour=red", "run 1000"])("%s is refused
   expect(() => parsePlan(text)).toThrow(/service/u);
 });
 
-test("a step without a meaning fails its run", async () => {
-  const [finding] = unexpected(judge(await runPlan(parsePlan("service size=1; explode m1"))));
-  expect(finding?.text).toContain('"explode" is no step');
-});
+test.each(["explode m1", "run 5s", "kill a", "pause m1 for ever", "loss m1"])(
+  "%s is no step",
+  (step) => {
+    expect(() => parsePlan(`service; ${step}`)).toThrow(`"${step}" is no step`);
+  },
+);
 
 test("a plan always gives the same history", async () => {
   const plan = parsePlan("service size=2 workloads=job,maps,topics; run 6000; restart m1");

@@ -18,7 +18,7 @@ import { drawPlan } from "./plan/draw.ts";
 import { formatPlan, parsePlan } from "./plan/plan.ts";
 import type { Plan } from "./plan/plan.ts";
 import { shrinkPlan } from "./plan/shrink.ts";
-import { runPlan } from "./run/operator.ts";
+import { runPlan } from "./run/run.ts";
 import { Tally } from "./verdict/tally.ts";
 import { describeFinding, judge, unexpected } from "./verdict/verdict.ts";
 import type { Verdict } from "./verdict/verdict.ts";

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parsePlan } from "./plan/plan.ts";
-import { runPlan } from "./run/operator.ts";
+import { runPlan } from "./run/run.ts";
 import { EXPECTED } from "./verdict/expected.ts";
 import { describeFinding, judge, unexpected } from "./verdict/verdict.ts";
 

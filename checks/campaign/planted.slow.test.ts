@@ -6,7 +6,7 @@ import { MESSAGING_BUGS } from "./planted/messaging.ts";
 import { inMap, inTopic, replace } from "./planted/planting.ts";
 import { STATE_BUGS } from "./planted/state.ts";
 import type { Plant } from "./run/machines.ts";
-import { runPlan } from "./run/operator.ts";
+import { runPlan } from "./run/run.ts";
 import { Tally } from "./verdict/tally.ts";
 import { describeFinding, judge, unexpected } from "./verdict/verdict.ts";
 import { WORKLOADS } from "./workloads/index.ts";

@@ -1,7 +1,7 @@
 /** A service of each kind upgrades node by node from the previous release, and then rolls back. */
 import { expect, test } from "vitest";
 import { parsePlan } from "./plan/plan.ts";
-import { runPlan } from "./run/operator.ts";
+import { runPlan } from "./run/run.ts";
 import { describeFinding, judge, unexpected } from "./verdict/verdict.ts";
 
 const ROLLOUT = ["m1", "m2", "m3"]

@@ -10,6 +10,7 @@
  * @see docs/campaigns.md#plans
  * @module
  */
+import { parseStep } from "./step.ts";
 
 export const CHOICES = {
   kind: ["node", "gossip"],
@@ -86,6 +87,7 @@ export function parsePlan(text: string): Plan {
     .split(/[\n;]/u)
     .map((line) => line.trim())
     .filter((line) => line !== "");
+  steps.forEach(parseStep);
   const [verb, ...settings] = first.split(/ +/u);
   if (verb !== "service") throw new Error(`a plan starts with "service", not with "${first}"`);
   return { service: { ...DEFAULT_SERVICE, ...Object.fromEntries(settings.map(settingOf)) }, steps };

@@ -77,9 +77,11 @@ export class App {
 
   /** Performs the step `call`. */
   act(verb: string, words: readonly string[]): void {
-    for (const { requests, actions } of this.usages.values()) {
-      if (this.instance.survives) (requests?.[verb] ?? actions?.[verb])?.(...words);
-    }
+    const found = [...this.usages.values()].flatMap(
+      (it) => it.requests?.[verb] ?? it.actions?.[verb] ?? [],
+    );
+    if (found.length === 0) this.note(`has no workload with the action ${verb}`);
+    for (const action of found) if (this.instance.survives) action(...words);
   }
 
   /** Runs a task in this process. A paused process runs it when it resumes. */
@@ -98,7 +100,6 @@ export class App {
     const call: Call<Result> = { by: this.instance, what, ...times, ...terms };
     history.calls.push(call);
     const settle = (outcome: Pick<Call<Result>, "error" | "result">): Call<Result> => {
-      if (this.instance.exitMs < Infinity || history.endMs < Infinity) return call;
       const { error, result } = Object.assign(call, outcome, { settledMs: history.now() });
       const text = error ? `${error.code}: ${error.message}` : (JSON.stringify(result) ?? "ok");
       this.note(`${what} of ${Math.round(call.calledMs)} -> ${text}`);

@@ -121,8 +121,6 @@ const INJECTIONS: Readonly<Record<string, Inject>> = {
   },
 };
 
-export const FAULT_KINDS: readonly string[] = Object.keys(INJECTIONS);
-
 /** A partition also applies to the machines that it names before they exist. */
 const SEPARATES = new Set(["partition", "cut", "offline"]);
 

@@ -126,8 +126,11 @@ export class Machines {
     });
   }
 
-  /** @param how `close` and `leave` are graceful, and `vanish` and `lose` leave a silent address */
-  exit(instance: Instance, how: string): void {
+  /**
+   * @param how `close` and `leave` are graceful, and `vanish` and `lose` leave a silent address
+   * @param prepare called when the history has the exit, and the process still exists
+   */
+  exit(instance: Instance, how: string, prepare?: () => void): void {
     const { cluster, history } = this;
     const [machines, now] = [[instance.machine], cluster.now()];
     instance.exitMs = now;
@@ -139,6 +142,7 @@ export class Machines {
       history.faults.push({ kind: "crash", machines, details: [how], fromMs, toMs: now });
     }
     if (how === "vanish" || how === "lose") this.silence(instance.machine);
+    prepare?.();
     void (how === "vanish" ? cluster.vanish(instance.machine) : cluster.kill(instance.machine));
   }
 
@@ -160,7 +164,6 @@ export class Machines {
       node.on("join", ({ member }) => instance.metMs.getOrInsert(member.name, this.cluster.now()));
     }
     node.on("trouble", ({ error }) => {
-      if (instance.exitMs < Infinity) return;
       instance.reports.push(this.history.errorOf(error));
       this.history.note(instance, `reports ${error.code}: ${error.message}`);
     });

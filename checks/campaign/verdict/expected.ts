@@ -9,7 +9,7 @@
 import { hasDatabase, isStatic, ruleOf } from "../plan/plan.ts";
 import type { Service } from "../plan/plan.ts";
 import type { Call } from "../run/history.ts";
-import type { Run } from "../run/operator.ts";
+import type { Run } from "../run/run.ts";
 import type { Violation } from "../run/workload.ts";
 
 interface Expected {

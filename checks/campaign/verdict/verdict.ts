@@ -2,7 +2,7 @@
  * What the checkers say about one run.
  * @module
  */
-import type { Run } from "../run/operator.ts";
+import type { Run } from "../run/run.ts";
 import { expectedKindOf } from "./expected.ts";
 
 export interface Finding {

@@ -56,7 +56,7 @@ export const job: MakeWorkload = (history, given) => {
       /** A job is aborted only if its instance stops, or may have lost it to another instance. */
       *"job stays"() {
         for (const { by, abortedMs: atMs } of turns.all.filter(
-          (it) => it.abortedMs < Math.min(it.by.endMs, history.endMs),
+          (it) => it.abortedMs < it.by.endMs,
         )) {
           yield 1;
           if (census.voters.some((it) => it.instance === by && it.leftMs <= atMs)) continue;

@@ -139,9 +139,6 @@ function tables<Value extends Table>(kind: TableKind<Value>): MakeWorkload {
 }
 
 /** Gives each action a name such as `map.set`. */
-export function named<Action>(
-  prefix: string,
-  actions: Record<string, Action>,
-): Record<string, Action> {
+function named<Action>(prefix: string, actions: Record<string, Action>): Record<string, Action> {
   return Object.fromEntries(Object.entries(actions).map(([name, it]) => [`${prefix}.${name}`, it]));
 }

@@ -31,16 +31,6 @@ test("an update that is lost is found", () => {
   expect(isRight(["update", 7, 0, 0, 1], ["update", 8, 0, 2, 3])).toBe(false);
 });
 
-test("a lock has one holder, and its tokens grow", () => {
-  const first: Row[] = [
-    ["acquire", 5, null, 0, 1],
-    ["release", 5, null, 4, 4],
-  ];
-  expect(isRight(...first, ["acquire", 6, null, 0, 5])).toBe(true);
-  expect(isRight(...first, ["acquire", 6, null, 0, 3])).toBe(false);
-  expect(isRight(...first, ["acquire", 4, null, 0, 5])).toBe(false);
-});
-
 const isRightWithLoss = (atMs: number, ...rows: Row[]): boolean => {
   return firstIllegalCall(history(...rows), [{ fromMs: atMs, toMs: atMs }]) === undefined;
 };

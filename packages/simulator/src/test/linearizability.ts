@@ -14,8 +14,8 @@ export interface Call {
   readonly key: string;
   readonly process: string;
   /** Only the search adds a rollback. */
-  readonly f: "acquire" | "release" | "add" | "update" | "take" | "latest" | "rollback";
-  /** `acquire`, `release`: the token. `add`: the amount. `update`: the new value. */
+  readonly f: "add" | "update" | "take" | "latest" | "rollback";
+  /** `add`: the amount. `update`: the new value. */
   readonly value: number;
   /** `add`: the sum that it returned. `update`: the value that its function got last. `take`, `latest`: the result. 0 stands for no value. */
   seen: number | null;
@@ -47,10 +47,8 @@ interface State {
 /** The state after a rollback, until a call shows the value. */
 const UNKNOWN = Infinity;
 
-/** The state after a call; `undefined` if the call is not possible. A lock that is held has its token negated. */
+/** The state after a call; `undefined` if the call is not possible. */
 function after(state: number, { f, value, seen }: Call): number | undefined {
-  if (f === "acquire") return state >= 0 && value > state ? -value : undefined;
-  if (f === "release") return state === -value ? value : undefined;
   if (f === "add") return seen === null || seen === state + value ? state + value : undefined;
   if (f === "take") return seen === null || seen === state ? 0 : undefined;
   if (f === "latest") return seen === state ? state : undefined;
@@ -82,7 +80,6 @@ function modelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
     if (isEmpty && (state === UNKNOWN || predatesRollback(state, step))) return state;
     if (isEmpty && isOfOldLeader(state, step)) return state;
     if (state !== UNKNOWN) return after(state, step);
-    if (f === "acquire") return -value;
     if (seen === null) return state;
     const found = f === "add" ? seen - value : seen;
     // An `add` without an outcome may have counted since the rollback.
