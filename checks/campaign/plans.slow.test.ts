@@ -19,9 +19,9 @@ test.each(globSync("fixed/**/*.plan", { cwd }).toSorted())("%s passes", async (f
   const text = read(file);
   const run = await runPlan(parsePlan(text));
   expect(unexpected(judge(run)).map(describeFinding)).toEqual([]);
-  const reported = run.history.instances.flatMap(({ reports }) => reports.map(({ code }) => code));
+  const isReported = (code = "") => run.history.instances.some((it) => it.hasReported(code));
   for (const [line, kind, code] of text.matchAll(/^# (Reported|Not reported): (\w+)$/gmu)) {
-    expect(reported.includes(code), line).toBe(kind === "Reported");
+    expect(isReported(code), line).toBe(kind === "Reported");
   }
 });
 
