@@ -14,7 +14,11 @@ import { callListener } from "./listener.ts";
 import { OpenWaits } from "./open-waits.ts";
 import { TimeSlice } from "./time-slice.ts";
 
-type CallsClock = Pick<Clock, "now" | "afterIo" | "isEnded" | "detached" | "untilExit">;
+/** The published `Clock` lacks the internal `untilExit`. */
+type CallsClock = Pick<
+  Clock,
+  keyof Clock & ("now" | "afterIo" | "isEnded" | "detached" | "untilExit")
+>;
 
 const DONE = /* @__PURE__ */ Promise.resolve();
 
