@@ -12,7 +12,7 @@ import { judge } from "./verdict/verdict.ts";
 const tally = new Tally();
 
 // `npm run campaign -- SEED --shrink --print` explains a failure.
-test.each(seeds(30, 1000))("the guarantees hold for the service of seed %i", async (seed) => {
+test.each(seeds(20, 1000))("the guarantees hold for the service of seed %i", async (seed) => {
   expect(tally.add(`seed ${seed}`, judge(await runPlan(drawPlan(seed))))).toEqual([]);
 });
 

@@ -234,14 +234,19 @@ export class Census implements RingConditions {
     return Math.max(0, ...missing.map((voter) => this.#accountedMs(voter, atMs) + TAKEOVER_MS));
   }
 
+  /** Whether the other voters may not know of a departure. A shutdown that has timed out says so. */
+  #isUnheard({ isCrash, endMs, goneMs, instance }: Voter): boolean {
+    const isCutShort = instance.reports.some(
+      ({ atMs, message }) => atMs >= instance.closeMs && message.includes("the leave from ring"),
+    );
+    return isCrash || isCutShort || !this.#given().isConnected(endMs, goneMs);
+  }
+
   /** The voters that had vanished before the last steady state, since the ring had three voters. */
   #unreplaced({ steady }: Count): Voter[] {
     const steadyMs = Math.min(...steady.map(({ endMs }) => endMs), this.#history.now());
     return this.voters.filter(
-      (it) =>
-        !steady.includes(it) &&
-        it.goneMs <= steadyMs &&
-        (it.isCrash || !this.#given().isConnected(it.endMs, it.goneMs)),
+      (it) => !steady.includes(it) && it.goneMs <= steadyMs && this.#isUnheard(it),
     );
   }
 
@@ -301,9 +306,14 @@ export class Census implements RingConditions {
     const steadyMs = times.findLast((ms) => ms <= atMs) ?? 0;
     const steady = this.voters.filter((it) => it.fromMs <= steadyMs && steadyMs < it.endMs);
     const departed = this.voters.filter(({ endMs }) => steadyMs < endMs && endMs <= atMs);
-    const isUnheard = (it: Voter): boolean => it.isCrash || !given.isConnected(it.endMs, it.goneMs);
+
     const isDisturbed = !given.isConnected(steadyMs, atMs);
-    return { steady, departed, vanished: departed.filter(isUnheard), isDisturbed };
+    return {
+      steady,
+      departed,
+      vanished: departed.filter((it) => this.#isUnheard(it)),
+      isDisturbed,
+    };
   }
 
   /** A ring is steady when it works, and nothing has changed or failed for a while. */

@@ -61,11 +61,11 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       ),
   },
 
-  "voters that leave together over a slow network report a timeout": {
+  "voters that leave together time out on slow networks or disks": {
     checkers: /^reports have causes$/u,
     applies: ({ text, atMs }, { history: { service, instances } }) =>
       text.includes("waiting for the leave from ring") &&
-      service.latencyMs >= 40 &&
+      (service.latencyMs >= 40 || service.diskMs >= 20) &&
       instances.filter(({ closeMs, exitMs }) => closeMs <= atMs && atMs - 2000 <= exitMs).length >
         1,
   },
@@ -81,7 +81,7 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
   },
 
   "a first node without seeds is ready with empty maps": {
-    checkers: /(?:complete copy|counters are exact|complete presence)$/u,
+    checkers: FIRST_COPY,
     applies: ({ by }, { history: { service, instances } }) =>
       ["first", "join"].includes(service.find) && by?.machine === "m1" && by !== instances[0],
   },

@@ -39,6 +39,10 @@ export const presence: MakeWorkload = (history, given) => {
           hasSucceeded,
         )) {
           if (!given().isConnected(calledMs, atMs)) continue;
+          // Seeds that restart together have no other members until those members call them.
+          const isFound = (it: Instance) =>
+            given().listedMs(it) <= calledMs && it.serves(calledMs, atMs);
+          if (!history.instances.some(isFound)) continue;
           for (const other of history.instances.filter((it) => it.serves(calledMs, atMs))) {
             yield 1;
             if (result.includes(other.label)) continue;
