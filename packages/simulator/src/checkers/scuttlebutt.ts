@@ -35,8 +35,8 @@ export class Scuttlebutt implements Checker {
   looks = 0;
   /** The state machine of each node's latest process. */
   readonly #states = new Map<string, NodeState>();
-  /** The state that each owner has written, as of its latest change. */
-  readonly #written = new Map<string, Written>();
+  /** The state that each process of an owner has written, as of its latest change. */
+  readonly #written = new Map<string, Map<StateReader, Written>>();
   /**
    * The names that two nodes share. They are not checked, because each of the two nodes lacks the
    * other's writes.
@@ -88,17 +88,28 @@ export class Scuttlebutt implements Checker {
 
   #note({ member, machine }: NodeState, at: Instant): void {
     const standing = machine.standing(member);
-    if (standing !== undefined) {
-      this.#written.set(member, { ...standing, rows: machine.of(member, at) });
-    }
+    if (standing === undefined) return;
+    const processes = this.#written.get(member) ?? new Map<StateReader, Written>();
+    this.#written.set(member, processes);
+    processes.set(machine, { ...standing, rows: machine.of(member, at) });
+  }
+
+  /**
+   * The writes of the process that a copy comes from. Processes that start in the same second share
+   * a generation, and only their ranges of versions tell them apart.
+   */
+  #sourceOf({ owner, generation, version }: StateDigest): Written | undefined {
+    const candidates = [...(this.#written.get(owner)?.values() ?? [])]
+      .filter((written) => written.generation === generation)
+      .toSorted((a, b) => a.version - b.version);
+    return candidates.find((written) => written.version >= version) ?? candidates.at(-1);
   }
 
   #violation({ machine }: NodeState, owner: string, at: Instant): string | undefined {
-    const written = this.#written.get(owner);
     const known = machine.standing(owner);
+    const written = known && this.#sourceOf(known);
     if (written === undefined || known === undefined || this.#contested.has(owner))
       return undefined;
-    if (known.generation !== written.generation) return undefined;
     this.looks++;
     const held = new Map(machine.of(owner, at).map((row) => [row.key, row]));
     for (const { key, version, value } of written.rows) {
