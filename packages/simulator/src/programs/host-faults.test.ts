@@ -62,3 +62,13 @@ test.each([
   expect(planTrial(1, { faults: [name] })).toMatch(line);
   expect(Array.from({ length: 60 }, (_, seed) => planTrial(seed)).join("")).not.toMatch(line);
 });
+
+test.each<[string, (links: VirtualCluster["links"]) => void]>([
+  ["a place instead of a protocol", (links) => links.unblock(around("a") as never)],
+  ["an unknown protocol", (links) => links.block("quic" as never)],
+  ["a name instead of a place", (links) => links.reject("reset", "a" as never)],
+])("%s is refused", async (_, mistake) => {
+  await using cluster = new VirtualCluster();
+  await cluster.run(() => cluster.form(["a"]));
+  expect(() => mistake(cluster.links)).toThrow(expect.objectContaining({ code: "ERR_OPTION" }));
+});

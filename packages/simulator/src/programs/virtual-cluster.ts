@@ -407,6 +407,7 @@ export class VirtualCluster {
    * Restarts a node with the same options, program and disk. A running node is killed first. For a
    * process from `spawn`, waits until the program has created its node.
    * @returns the new node; the old node stays stopped
+   * @throws HearsayError `ERR_STATE` for a node of `hearsay/gossip`
    */
   async restart(target: NodeOrName): Promise<HearsayNode> {
     const hosted = this.#hostedOf(target);
