@@ -56,7 +56,7 @@ test.each(["service size=two", "service colour=red", "run 1000"])("%s is refused
   expect(() => parsePlan(text)).toThrow(/service/u);
 });
 
-test.each(["explode m1", "run 5s", "kill a", "pause m1 for ever", "loss m1"])(
+test.each(["explode m1", "run 5s", "kill a", "pause m1 for ever", "loss m1", "kill"])(
   "%s is no step",
   (step) => {
     expect(() => parsePlan(`service; ${step}`)).toThrow(`"${step}" is no step`);

@@ -1,11 +1,5 @@
 /**
  * Runs seeds or saved plans of the campaign, and prints a line for each failure.
- *
- *     npm run campaign -- 1..1000          on all cores
- *     npm run campaign -- 17 --print       also prints the plan and its history
- *     npm run campaign -- 17 --shrink      first removes what the failure does not need
- *     npm run campaign -- failure.plan
- *
  * @see docs/campaigns.md
  * @module
  */
@@ -22,14 +16,26 @@ import { runPlan } from "./run/run.ts";
 import { Tally } from "./verdict/tally.ts";
 import { describeFinding, judge, unexpected } from "./verdict/verdict.ts";
 import type { Verdict } from "./verdict/verdict.ts";
+import { workloadNamed } from "./workloads/index.ts";
+
+const USAGE = `npm run campaign -- SEED|FIRST..LAST|FILE... [options]
+  --print    also print each history and its plan
+  --shrink   first remove the parts of a plan that its failure does not need
+  --jobs N   use N threads instead of all cores`;
 
 const { values: flags, positionals } = parseArgs({
   args: isMainThread ? process.argv.slice(2) : (workerData as string[]),
   allowPositionals: true,
-  options: { print: { type: "boolean" }, shrink: { type: "boolean" }, jobs: { type: "string" } },
+  options: {
+    print: { type: "boolean" },
+    shrink: { type: "boolean" },
+    jobs: { type: "string" },
+    help: { type: "boolean" },
+  },
 });
 
-if (isMainThread) await runAll(positionals.flatMap(expand));
+if (flags.help) console.log(USAGE);
+else if (isMainThread) await runAll(positionals.flatMap(expand));
 else
   parentPort?.on(
     "message",
@@ -43,9 +49,28 @@ function expand(source: string): string[] {
   return Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => `${Number(first) + i}`);
 }
 
+function isSeed(source: string): boolean {
+  return /^\d+$/u.test(source);
+}
+
+function planOf(source: string): Plan {
+  return isSeed(source) ? drawPlan(Number(source)) : parsePlan(readFileSync(source, "utf8"));
+}
+
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
+
 async function runAll(sources: readonly string[]): Promise<void> {
-  if (sources.length === 0)
-    throw new Error("give seeds, a range such as 1..200, or files of plans");
+  if (sources.length === 0) refuse(USAGE);
+  for (const file of sources.filter((it) => !isSeed(it))) {
+    try {
+      planOf(file).service.workloads.forEach(workloadNamed);
+    } catch (error) {
+      refuse(`${file}: ${(error as Error).message}`);
+    }
+  }
   const tally = new Tally();
   const waiting = sources.values();
   let failed = 0;
@@ -56,7 +81,7 @@ async function runAll(sources: readonly string[]): Promise<void> {
       const [{ verdict, text }] = (await once(worker, "message")) as [
         Awaited<ReturnType<typeof runOne>>,
       ];
-      const lines = tally.add(/^\d+$/u.test(source) ? `seed ${source}` : source, verdict);
+      const lines = tally.add(isSeed(source) ? `seed ${source}` : source, verdict);
       if (lines.length > 0) failed++;
       for (const line of [text, ...lines].filter(Boolean)) console.log(line);
     }
@@ -71,9 +96,7 @@ async function runAll(sources: readonly string[]): Promise<void> {
 }
 
 async function runOne(source: string): Promise<{ verdict: Verdict; text: string }> {
-  let plan = /^\d+$/u.test(source)
-    ? drawPlan(Number(source))
-    : parsePlan(readFileSync(source, "utf8"));
+  let plan = planOf(source);
   let run = await runPlan(plan);
   const verdict = judge(run);
   const [finding] = [...unexpected(verdict), ...verdict.findings];

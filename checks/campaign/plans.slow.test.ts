@@ -2,7 +2,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parsePlan } from "./plan/plan.ts";
+import { firstMachines, parsePlan } from "./plan/plan.ts";
+import { parseStep } from "./plan/step.ts";
 import { runPlan } from "./run/run.ts";
 import { EXPECTED } from "./verdict/expected.ts";
 import { describeFinding, judge, unexpected } from "./verdict/verdict.ts";
@@ -19,10 +20,25 @@ test.each(globSync("fixed/**/*.plan", { cwd }).toSorted())("%s passes", async (f
   const text = read(file);
   const run = await runPlan(parsePlan(text));
   expect(unexpected(judge(run)).map(describeFinding)).toEqual([]);
+  expect(run.history.log.filter((line) => line.includes("no workload with the action"))).toEqual(
+    [],
+  );
   const isReported = (code = "") => run.history.instances.some((it) => it.hasReported(code));
   for (const [line, kind, code] of text.matchAll(/^# (Reported|Not reported): (\w+)$/gmu)) {
     expect(isReported(code), line).toBe(kind === "Reported");
   }
+});
+
+test("no saved plan names a machine that it never starts", () => {
+  const unknown = globSync("**/*.plan", { cwd }).flatMap((file) => {
+    const plan = parsePlan(read(file));
+    const steps = plan.steps.map(parseStep);
+    const starts = steps.filter(({ verb }) => ["start", "restart", "move"].includes(verb));
+    const started = starts.flatMap((it) => it.machines);
+    const known = new Set(["leader", ...firstMachines(plan.service), ...started]);
+    return steps.some((it) => it.machines.some((name) => !known.has(name))) ? [file] : [];
+  });
+  expect(unknown).toEqual([]);
 });
 
 /** The first line of a plan is a comment with the name of its kind. */

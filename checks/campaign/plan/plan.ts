@@ -102,13 +102,17 @@ export function formatPlan({ service, steps }: Plan): string {
 
 function settingOf(setting: string): [name: string, value: unknown] {
   const [name = "", value = ""] = setting.split("=");
+  const refusal = (expected: readonly string[]): Error =>
+    new Error(`"${setting}" is no setting of a service; expected ${expected.join(", ")}`);
+  if (!Object.hasOwn(DEFAULT_SERVICE, name)) throw refusal(Object.keys(DEFAULT_SERVICE));
   if (name === "workloads") return [name, value.split(",").filter(Boolean)];
-  if (name in NUMBERS && /^\d+$/u.test(value)) return [name, Number(value)];
-  const choices: readonly string[] | undefined = CHOICES[name as keyof Choices];
-  if (choices?.includes(value)) return [name, value];
-  throw new Error(
-    `"${setting}" is no setting of a service; checks/campaign/plan/plan.ts lists them`,
-  );
+  if (name in NUMBERS) {
+    if (/^\d+$/u.test(value)) return [name, Number(value)];
+    throw refusal(["a whole number"]);
+  }
+  const choices: readonly string[] = CHOICES[name as keyof Choices];
+  if (choices.includes(value)) return [name, value];
+  throw refusal(choices);
 }
 
 export function firstMachines({ size }: Service): string[] {

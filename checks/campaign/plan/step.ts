@@ -33,6 +33,9 @@ const FAULTS = {
 
 export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
 
+/** Every other verb needs a machine. */
+const NEED_NO_MACHINE = new Set("run upgrade roll repair calm loss delay store".split(" "));
+
 const PATTERNS = new Map(Object.entries({ ...OPERATIONS, ...FAULTS }));
 
 export interface Step {
@@ -51,6 +54,9 @@ export function parseStep(line: string): Step {
   const details = words.filter((word) => !machines.includes(word));
   if (PATTERNS.get(verb)?.test(details.join(" ")) !== true) {
     throw new Error(`"${line}" is no step of a plan; docs/campaigns.md lists the steps`);
+  }
+  if (machines.length === 0 && !NEED_NO_MACHINE.has(verb)) {
+    throw new Error(`"${line}" is no step of a plan, because it names no machine such as m1`);
   }
   return { verb, isFault: verb in FAULTS, machines, details, forMs: Number(forMs) };
 }

@@ -40,11 +40,13 @@ export const WORKLOADS: Readonly<Record<string, MakeWorkload>> = {
   bulk,
 };
 
+export function workloadNamed(name: string): MakeWorkload {
+  const make = WORKLOADS[name];
+  if (make !== undefined) return make;
+  throw new Error(`"${name}" is no workload; expected ${Object.keys(WORKLOADS).join(", ")}`);
+}
+
 export function workloadsOf(history: History, given: () => Conditions): Map<string, Workload> {
-  const entries = [...Object.keys(ALWAYS), ...history.service.workloads].map((name) => {
-    const make = WORKLOADS[name];
-    if (make === undefined) throw new Error(`"${name}" is no workload`);
-    return [name, make(history, given)] as const;
-  });
-  return new Map(entries);
+  const names = [...Object.keys(ALWAYS), ...history.service.workloads];
+  return new Map(names.map((name) => [name, workloadNamed(name)(history, given)]));
 }
