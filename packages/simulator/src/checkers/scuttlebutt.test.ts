@@ -50,6 +50,16 @@ describe("the checker of Scuttlebutt sees", () => {
     expect(scene([], 1).told("b")).toBeUndefined();
   });
 
+  test.each([
+    [[row("zone", 2), row("load", 3)], undefined],
+    [[row("load", 3)], expect.stringContaining("has no version of key zone")],
+  ])("a copy as that of the process that wrote it: %j", (theirs, violation) => {
+    const { checker, told } = scene(theirs, 3);
+    checker.made("a", "a", reader({ a: { version: 1, rows: [row("port", 1)] } }), 500);
+    told("a");
+    expect(told("b")).toEqual(violation);
+  });
+
   test("other bytes than were written", () => {
     expect(scene([row("zone", 2, "y")], 2).told("b")).toMatch(/has different bytes/);
   });

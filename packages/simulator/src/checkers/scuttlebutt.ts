@@ -28,6 +28,8 @@ interface NodeState {
   /** The node's member name. */
   readonly member: string;
   readonly machine: StateReader;
+  /** Identifies the process, whose machine is replaced when its state is saved and restored. */
+  readonly startedAt: number;
 }
 
 export class Scuttlebutt implements Checker {
@@ -36,7 +38,7 @@ export class Scuttlebutt implements Checker {
   /** The state machine of each node's latest process. */
   readonly #states = new Map<string, NodeState>();
   /** The state that each process of an owner has written, as of its latest change. */
-  readonly #written = new Map<string, Map<StateReader, Written>>();
+  readonly #written = new Map<string, Map<number, Written>>();
   /**
    * The names that two nodes share. They are not checked, because each of the two nodes lacks the
    * other's writes.
@@ -44,8 +46,8 @@ export class Scuttlebutt implements Checker {
   readonly #contested = new Set<string>();
 
   /** Registers the state machine of a node's new process. */
-  made(node: string, member: string, machine: StateReader): void {
-    this.#states.set(node, { member, machine });
+  made(node: string, member: string, machine: StateReader, startedAt = 0): void {
+    this.#states.set(node, { member, machine, startedAt });
     for (const [other, state] of this.#states) {
       if (other !== node && state.member === member) this.#contested.add(member);
     }
@@ -86,12 +88,12 @@ export class Scuttlebutt implements Checker {
     return missing;
   }
 
-  #note({ member, machine }: NodeState, at: Instant): void {
+  #note({ member, machine, startedAt }: NodeState, at: Instant): void {
     const standing = machine.standing(member);
     if (standing === undefined) return;
-    const processes = this.#written.get(member) ?? new Map<StateReader, Written>();
+    const processes = this.#written.get(member) ?? new Map<number, Written>();
     this.#written.set(member, processes);
-    processes.set(machine, { ...standing, rows: machine.of(member, at) });
+    processes.set(startedAt, { ...standing, rows: machine.of(member, at) });
   }
 
   /**

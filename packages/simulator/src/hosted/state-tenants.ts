@@ -28,7 +28,7 @@ export function watchedState(
   checker: Scuttlebutt,
 ): Tenant {
   const machine = stateTenant(context, membership);
-  checker.made(node, context.name, machine);
+  checker.made(node, context.name, machine, context.now);
   return machine;
 }
 
