@@ -24,7 +24,7 @@ function waitsOf(names: string[], change: () => number | undefined | Promise<num
     }
     const timeouts = wake.mock.calls.filter(([at]) => at > clock.now() + 500_000).length;
     // The time slice only watches the event loop; no update waits for it here.
-    const waits = afterIo.mock.calls.filter(([callback]) => callback.name !== "renew");
+    const waits = afterIo.mock.calls.filter(([callback]) => callback.name !== "#renew");
     return { timeouts, iterations: waits.length };
   });
 }
