@@ -193,3 +193,17 @@ test("a trial passes although a node is killed while it leaves", async () => {
   const report = await runTrial({}, faults.join("\n"));
   expect([report.phase, report.error]).toEqual(["check", undefined]);
 });
+
+test("a job that waits with cluster.sleep does not continue after a kill", async () => {
+  await using cluster = new VirtualCluster({ seed: 1 });
+  let rounds = 0;
+  await cluster.form(["a"], {}, (node) => {
+    node.single("job", async ({ signal }) => {
+      for (; !signal.aborted && rounds < 100; rounds++) await cluster.sleep("1s");
+    });
+  });
+  await cluster.until(() => rounds === 2);
+  await cluster.kill("a");
+  await cluster.sleep("10s");
+  expect(rounds).toBe(2);
+});

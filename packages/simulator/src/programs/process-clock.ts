@@ -12,7 +12,7 @@
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Clock } from "../../../hearsay/src/runtime/host/clock.ts";
 import type { EventLoop } from "../world/event-loop.ts";
-import { caller, runAs } from "./callers.ts";
+import { caller, runAs, whileRunning } from "./callers.ts";
 
 export class ProcessClock implements Clock {
   readonly #loop: EventLoop;
@@ -68,15 +68,7 @@ export class ProcessClock implements Clock {
 
   untilExit<T>(call: () => Promise<T>, instead: () => T): Promise<T> {
     const loop = this.#loop;
-    if (caller() === loop) {
-      return new Promise((resolve, reject) => {
-        if (loop.isEnded) return;
-        call().then(
-          (value) => loop.isEnded || resolve(value),
-          (error: unknown) => loop.isEnded || reject(error),
-        );
-      });
-    }
+    if (caller() === loop) return whileRunning(loop, call);
     if (loop.isEnded) return Promise.try(instead);
     return new Promise((resolve, reject) => {
       const end = (): void => void Promise.try(instead).then(resolve, reject);

@@ -41,6 +41,7 @@ import { optionNames } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
 import { bindTo } from "./globals/bound-node.ts";
 import { installGlobals } from "./globals/virtual-globals.ts";
+import { caller, runAs, whileRunning } from "./callers.ts";
 import { HostedProgram } from "./hosted-program.ts";
 import { LatestNode } from "./latest-node.ts";
 import { virtualPorts } from "./ports.ts";
@@ -301,9 +302,15 @@ export class VirtualCluster {
     return this.#runs.run(program, msOf(withinOf(options, RUN_WITHIN), "within"));
   }
 
-  /** Advances virtual time by a number of milliseconds, or by a duration such as `"30s"`. */
+  /**
+   * Advances virtual time by a number of milliseconds, or by a duration such as `"30s"`. A program
+   * that is killed meanwhile does not continue.
+   */
   sleep(time: number | string): Promise<void> {
-    return this.#runs.run(() => this.#test.sleep(time), msOf(time) + POLL_MS);
+    const withinMs = msOf(time) + POLL_MS;
+    const sleep = (): Promise<void> => this.#runs.run(() => this.#test.sleep(time), withinMs);
+    const process = caller();
+    return process === undefined ? sleep() : whileRunning(process, sleep);
   }
 
   /**
@@ -705,7 +712,7 @@ export class VirtualCluster {
       }
       // Let the promises that are already resolved continue before the globals are restored, so that
       // they start no real timers.
-      await this.sleep(1);
+      await runAs(undefined, () => this.sleep(1));
     } finally {
       this.#restoreGlobals?.();
     }
