@@ -40,10 +40,11 @@ export const presence: MakeWorkload = (history, given) => {
         )) {
           if (!given().isConnected(calledMs, atMs)) continue;
           // Seeds that restart together have no other members until those members call them.
-          const isFound = (it: Instance) =>
-            given().listedMs(it) <= calledMs && it.serves(calledMs, atMs);
-          if (!history.instances.some(isFound)) continue;
-          for (const other of history.instances.filter((it) => it.serves(calledMs, atMs))) {
+          const serving = history.instances.filter((it) => it.serves(calledMs, atMs));
+          const found = serving.filter((it) => given().listedMs(it) <= calledMs);
+          const isKnown = (other: Instance): boolean =>
+            found.some((it) => it === other || (it.metMs.get(other.name) ?? Infinity) <= calledMs);
+          for (const other of serving.filter(isKnown)) {
             yield 1;
             if (result.includes(other.label)) continue;
             yield {
