@@ -120,6 +120,14 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       ),
   },
 
+  "the only instance reports a loss when it closes a value at its start": {
+    checkers: /^reports have causes$/u,
+    applies: ({ text, atMs, by }, { history: { instances } }) =>
+      text.includes("a map was closed before") &&
+      atMs < (by?.startMs ?? 0) + 2000 &&
+      instances.every((it) => it === by || atMs < it.startMs),
+  },
+
   "history omits the node's own messages": {
     checkers: /^history is complete$/u,
     applies: ({ by, call }, { history }) => history.service.kind === "node" && call?.by === by,
