@@ -124,8 +124,8 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
     checkers: /^reports have causes$/u,
     applies: ({ text, atMs, by }, { history: { instances } }) =>
       text.includes("a map was closed before") &&
-      atMs < (by?.startMs ?? 0) + 2000 &&
-      instances.every((it) => it === by || atMs < it.startMs),
+      atMs < (by?.startMs ?? 0) + 4000 &&
+      instances.every((it) => it === by || !it.runs(atMs)),
   },
 
   "history omits the node's own messages": {

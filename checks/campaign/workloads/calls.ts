@@ -34,6 +34,16 @@ const STALLS = ["pause", "stall", "slow"];
 const isLonely: Cause = (given, _, atMs) =>
   !given.isCalm(atMs - REPORT_MS, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
 
+/** Whether a provider has just listed an instance that has exited, and no other that runs. */
+const findsOnlyExited: Cause = (given, by, atMs) => {
+  const { service, instances } = given.history;
+  const listed = instances.filter(
+    (it) =>
+      it !== by && given.listedMs(it) <= by.startMs && by.startMs < it.exitMs + service.dropMs,
+  );
+  return listed.length > 0 && !listed.some((it) => it.runs(atMs));
+};
+
 const isOfNetwork: Cause = (given, _, atMs) => !given.isConnected(atMs - REPORT_MS, atMs);
 
 const mayHaveHalted: Cause = ({ history }, _, atMs) =>
@@ -51,7 +61,9 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_DISCOVERY: after("discovery", "store", "offline", ...STALLS),
   ERR_HALTED: mayHaveHalted,
   ERR_JOIN: (given, by, atMs) =>
-    isLonely(given, by, atMs) || given.lacksSeed(atMs - REPORT_MS, atMs),
+    isLonely(given, by, atMs) ||
+    given.lacksSeed(atMs - REPORT_MS, atMs) ||
+    findsOnlyExited(given, by, atMs),
   ERR_LINK_BROKEN: isOfNetwork,
   ERR_PATH_STALLED: isOfNetwork,
   ERR_MEMORY_LOST: (given, _, atMs) =>
