@@ -72,6 +72,11 @@ export class Exchanges implements StreamOwner {
     if (stream !== undefined) this.#streams.finish(stream);
   }
 
+  keepOpen(tenant: number, id: ExchangeId): void {
+    const stream = this.byExchange[tenant]?.get(id);
+    if (stream !== undefined) this.#streams.keep(stream);
+  }
+
   abort(tenant: number, id: ExchangeId): void {
     const stream = this.byExchange[tenant]?.get(id);
     if (stream === undefined) return;
@@ -103,8 +108,9 @@ export class Exchanges implements StreamOwner {
     this.#forget(stream);
   }
 
-  failed(stream: StreamId, reason: StreamFailure): void {
-    this.#deliver(stream, (exchange) => ({ type: "failed", exchange, reason }));
+  failed(stream: StreamId, reason: StreamFailure, isTruncated?: true): void {
+    const more = isTruncated && { isTruncated };
+    this.#deliver(stream, (exchange) => ({ type: "failed", exchange, reason, ...more }));
     this.#forget(stream);
   }
 

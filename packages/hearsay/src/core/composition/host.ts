@@ -56,7 +56,13 @@ export type StreamInput =
   /** The written data has been sent, and the stream can accept more. */
   | { readonly type: "writable"; readonly stream: StreamId }
   | { readonly type: "ended"; readonly stream: StreamId }
-  | { readonly type: "failed"; readonly stream: StreamId; readonly reason: StreamFailure };
+  | {
+      readonly type: "failed";
+      readonly stream: StreamId;
+      readonly reason: StreamFailure;
+      /** Whether an encrypted stream was closed without its last frame. @internal */
+      readonly isTruncated?: true;
+    };
 
 /**
  * The effects that a node machine requests from its host: sending packets, using streams and

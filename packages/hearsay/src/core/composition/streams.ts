@@ -13,7 +13,7 @@
  *
  * A stream is aborted after `streamTimeoutMs` of inactivity, and after `streamLifeMs` even if it is
  * active. Otherwise a peer could keep it open forever by sending an occasional byte. Neither
- * timeout applies to links.
+ * timeout applies to links, or to an exchange that its tenant keeps open.
  * @module
  */
 import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
@@ -51,7 +51,7 @@ export interface StreamOwner {
   /** Both sides have finished, and the stream has been removed. */
   closed(stream: StreamId): void;
   /** The stream has failed and has been removed. */
-  failed(stream: StreamId, reason: StreamFailure): void;
+  failed(stream: StreamId, reason: StreamFailure, isTruncated?: true): void;
 }
 
 /** What the streams need to know about the cluster. */
@@ -90,6 +90,7 @@ interface Stream {
   readonly head: number[];
   finished: boolean;
   ended: boolean;
+  isKept: boolean;
   /** Whether the stream has been removed, so that further data is dropped. */
   isGone: boolean;
 }
@@ -208,8 +209,10 @@ export class Streams {
     this.#call.host.abort(id);
   }
 
-  /** Removes the timeouts of a stream that has become a link. */
+  /** Removes the timeouts of a stream, which may then be silent without counting as stalled. */
   keep(id: StreamId): void {
+    const stream = this.rows.get(id);
+    if (stream !== undefined) stream.isKept = true;
     this.silence.delete(id);
   }
 
@@ -242,7 +245,7 @@ export class Streams {
       case "ended":
         return this.#onEnded(stream);
       case "failed":
-        return this.#fail(stream, input.reason);
+        return this.#fail(stream, input.reason, input.isTruncated);
       default:
         assertNever(input);
     }
@@ -302,6 +305,7 @@ export class Streams {
       head: [],
       finished: false,
       ended: false,
+      isKept: false,
       isGone: false,
     };
     this.rows.set(id, stream);
@@ -351,9 +355,9 @@ export class Streams {
     if (this.#forget(stream)) stream.owner?.closed(stream.id);
   }
 
-  #fail(stream: Stream, reason: StreamFailure): void {
+  #fail(stream: Stream, reason: StreamFailure, isTruncated?: true): void {
     this.#forget(stream);
-    stream.owner?.failed(stream.id, reason);
+    stream.owner?.failed(stream.id, reason, isTruncated);
   }
 
   /** Removes the stream. Returns false if it was already removed. */
@@ -363,7 +367,8 @@ export class Streams {
     this.silence.delete(stream.id);
     this.#count(stream, -1);
     // Only exchanges are reported as stalled here, because links have their own watchdog.
-    const isUnanswered = stream.owner === this.acceptors.exchanges && !stream.ended;
+    const isUnanswered =
+      stream.owner === this.acceptors.exchanges && !stream.ended && !stream.isKept;
     if (isUnanswered && this.#call.now - stream.openedAt >= CONVERGENCE_MS) {
       this.#call.host.stalled?.(stream.from);
     }

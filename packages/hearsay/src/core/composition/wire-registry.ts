@@ -53,6 +53,8 @@ export class WireRegistry {
         channels = joinChannels(channels, channelBit(wire.channel));
       }
       for (const letter of wire.capabilities ?? []) {
+        // A tenant with memberlist's streams has no channel, so its own exchanges use this letter.
+        if (wire.streams !== undefined) this.#channelOwners.set(letter.charCodeAt(0), i);
         channels = joinChannels(channels, channelBit(letter));
       }
       for (const type of wire.messages) {

@@ -74,7 +74,12 @@ export type RecordedInput =
   | { readonly type: "accepted"; readonly stream: StreamId; readonly from: Address }
   | { readonly type: "chunk"; readonly stream: StreamId; readonly bytes: Uint8Array }
   | { readonly type: "opened" | "writable" | "ended"; readonly stream: StreamId }
-  | { readonly type: "failed"; readonly stream: StreamId; readonly reason: StreamFailure };
+  | {
+      readonly type: "failed";
+      readonly stream: StreamId;
+      readonly reason: StreamFailure;
+      readonly isTruncated?: true;
+    };
 
 /**
  * The length and the CRC-32 of some bytes. With the option `payloads`, the bytes themselves are

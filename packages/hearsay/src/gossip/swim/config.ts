@@ -165,6 +165,13 @@ export interface MembershipNodeOptions {
    * payload. @default false
    */
   readonly probeEvents: boolean;
+  /**
+   * Whether the node keeps a silent connection to two members, and lets two members keep one to it,
+   * so that all members know of a crashed process within a second. Watches need `suspicion`,
+   * `lastCall` and `tcpPing`.
+   * @default true for `createNode` and the agent, false for a `Membership` of the toolkit
+   */
+  readonly watches: boolean | undefined;
 }
 
 /**
@@ -414,6 +421,7 @@ export const MEMBERSHIP_OPTIONS: OptionTable<MembershipConfig> = optionTable<Mem
     leaveTimeoutMs: option.integer(0, HOUR_MS, 5000),
     updateTimeoutMs: option.integer(0, HOUR_MS, 5000),
     probeEvents: option.boolean(false),
+    watches: option.boolean<boolean | undefined>(undefined),
   },
   {
     isShared: true,

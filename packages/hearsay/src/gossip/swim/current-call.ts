@@ -5,6 +5,7 @@
  */
 import { NEVER } from "../../core/kernel/index.ts";
 import type { Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
+import type { CrashMessage } from "./crashes/wire.ts";
 import type { MembershipMessage } from "./wire.ts";
 
 export class CurrentCall {
@@ -12,5 +13,5 @@ export class CurrentCall {
   // field had ever held another type.
   now: Instant = NEVER;
   rng!: Rng;
-  effects!: TenantEffects<MembershipMessage>;
+  effects!: TenantEffects<MembershipMessage | CrashMessage>;
 }

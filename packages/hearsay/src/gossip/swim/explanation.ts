@@ -124,6 +124,10 @@ export function reasonText(reason: Reason): string {
       return `suspected by ${reason.by}${confirmed(reason.confirmedBy)}, not refuted within ${seconds(reason.timeoutMs)}`;
     case "declaredDead":
       return `${reason.by} declared it dead (${source(reason.from)})`;
+    case "crashed":
+      return `its process crashed: the connection from ${reason.by} ended, and ${reason.witnesses.join(", ")} could not reach it`;
+    case "restarted":
+      return "a new process has taken its name";
     case "exited":
       return "its process has exited";
     case "left":
@@ -174,7 +178,7 @@ function describeState(
   return `${name} is no longer listed; its last state was ${last.state} (${last.address}, incarnation ${last.incarnation}).`;
 }
 
-function describeChange(name: string, { type, incarnation }: HistoryEntry): string {
+function describeChange(name: string, { type, incarnation, reason }: HistoryEntry): string {
   switch (type) {
     case "join":
       return `${name} joined, incarnation ${incarnation}`;
@@ -183,7 +187,7 @@ function describeChange(name: string, { type, incarnation }: HistoryEntry): stri
     case "alive":
       return `${name} was alive again, incarnation ${incarnation}`;
     case "update":
-      return `${name} changed its tags or address`;
+      return `${name} ${reason.type === "restarted" ? "restarted" : "changed its tags or address"}`;
     case "leave":
       return `${name} left`;
     case "fail":

@@ -45,6 +45,8 @@ export type Reason =
     }
   /** The member has returned with a different address. */
   | { readonly type: "moved"; readonly previous: Address; readonly from: Informant }
+  /** A new process has taken the member's name before the old process was declared dead. */
+  | { readonly type: "restarted" }
   /** The member has changed its tags. */
   | { readonly type: "tagsChanged"; readonly from: Informant }
   /** This node has changed its tags. */
@@ -97,6 +99,17 @@ export type Reason =
     }
   /** Another node has declared the member dead. */
   | { readonly type: "declaredDead"; readonly by: string; readonly from: Informant }
+  /**
+   * A connection to the member has ended, and neither its watcher nor other members could reach it.
+   * Unlike an exit, a crash is not certain, and the member can refute it.
+   */
+  | {
+      readonly type: "crashed";
+      /** The member whose watch has ended. */
+      readonly by: string;
+      /** The members that could not reach it, starting with `by`. */
+      readonly witnesses: readonly string[];
+    }
   /** The member's process has certainly exited. */
   | { readonly type: "exited" }
   /** The member has announced a graceful leave. */

@@ -92,6 +92,7 @@ export function makeNode(
     hasSeeds,
     isForming: blueprint.isForming,
     knowsDraining: true,
+    knowsCrashes: true,
     mayDegrade: blueprint.degradation !== false,
     allows,
     applicationState: () => serf?.sharedState(),

@@ -62,9 +62,11 @@ export class ClusterNameGuard implements Subsystem {
   }
 
   #refusal(): Promise<never> | undefined {
-    // `forceLeave` causes no event for a member that the failure detector has forgotten.
+    // Late evidence of an exit causes no event, and neither does `forceLeave` for a member that the
+    // failure detector has forgotten.
+    const cluster = this.#host.running?.agreement.cluster;
     for (const name of this.#others.keys()) {
-      if (this.#host.running?.agreement.cluster.hasEnded(name) === true) this.#others.delete(name);
+      if (cluster?.hasEnded(name) || cluster?.isExitedMember(name)) this.#others.delete(name);
     }
     const lead = 1 + this.#same.size - this.#others.size;
     if (lead > 0 || (lead === 0 && this.#cluster !== "")) return undefined;

@@ -1,14 +1,14 @@
 /**
  * Collects and spreads evidence that a process has exited.
  *
- *     a link closes, a dial fails,         the kernel, the provider ──┐
+ *     a link or a watch ends,              the kernel, the provider ──┐
  *     a member is suspect,        ─ ask ─▶ other members ─────────────┤
  *     a tenant misses a process            the next owner of its port ┼─▶ processExited
  *                                          the process itself ────────┘
  *
  * The signals on the left are not evidence; they only start an inquiry. Evidence refers to a
  * process id, because names and addresses are reused. Nodes exchange their ids whenever a link
- * opens between them.
+ * or a watch opens between them.
  * @see Falcon (Leners et al., SOSP 2011); docs/protocols/exits.md
  * @module
  */
@@ -18,9 +18,7 @@ import {
   earlier,
   later,
   LazyMap,
-  LazySet,
   NEVER,
-  NO_CHANNELS,
   NO_PEER,
   RESPONSE_MS,
   restoreState,
@@ -30,7 +28,7 @@ import {
 import type {
   Address,
   Instant,
-  NodeSignal,
+  InternalSignal,
   PeerId,
   Peers,
   ProcessIdentity,
@@ -73,6 +71,7 @@ interface MemberRow {
   readonly peer: PeerId;
   readonly incarnation: number;
   readonly state: string;
+  readonly reason?: { readonly type: string };
 }
 
 /** A peer that supports the messages of this protocol. */
@@ -113,10 +112,10 @@ const FAN_OUT = 3;
 const DRAIN_MS = 100;
 
 /**
- * A node that knows the process ids of fewer members than this opens links to further members, only
- * to exchange ids.
+ * How long the search for evidence lasts if the suspect is declared crashed. The platform's report
+ * often comes later than that verdict.
  */
-const ENOUGH_CONTACTS = 8;
+const CRASH_SEARCH_MS = 30 * RESPONSE_MS;
 
 export const EXITS_TENANT = "hearsay.exits";
 
@@ -130,7 +129,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   readonly wire: TenantWire<ExitsMessage> = WIRE;
   readonly #peers: Peers;
   readonly #members: ExitsMembers;
-  readonly #meetsMembers: boolean;
+  readonly #hasDiscovery: boolean;
   /** The id of this node's process. It is empty until the `name` command sets it. */
   private own = "";
   private readonly contacts = new LazyMap<PeerId, Contact>();
@@ -141,19 +140,16 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   private readonly inquiries = new Inquiries();
   /** Exited processes whose link is still open. */
   private readonly draining = new Deadlines<string>();
-  private readonly suspects = new LazySet<PeerId>();
+  /** The members for whose exit this node seeks evidence, and the time of each suspicion. */
+  private readonly suspects = new LazyMap<PeerId, Instant>();
   private suspectsAt: Instant = NEVER;
-  /** New members. At `meetAt`, this tenant dials those that no other tenant has linked to. */
-  private readonly newcomers = new LazySet<PeerId>();
-  private meetAt: Instant = NEVER;
-  /** The peers to which this tenant keeps a link open until they have introduced themselves. */
-  private readonly meetings = new LazySet<PeerId>();
 
   /**
-   * @param meetsMembers whether to exchange ids also with members that no other protocol talks to
+   * @param hasDiscovery whether nodes have sources of evidence, so that this node also tracks the
+   * processes of members that no other protocol talks to
    */
-  constructor(peers: Peers, members: ExitsMembers, meetsMembers: boolean) {
-    this.#meetsMembers = meetsMembers;
+  constructor(peers: Peers, members: ExitsMembers, hasDiscovery: boolean) {
+    this.#hasDiscovery = hasDiscovery;
     this.#peers = peers;
     this.#members = members;
   }
@@ -163,8 +159,8 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   }
 
   get deadline(): Instant {
-    const { inquiries, draining, suspectsAt, meetAt } = this;
-    return earlier(earlier(inquiries.deadline, draining.next), earlier(suspectsAt, meetAt));
+    const { inquiries, draining, suspectsAt } = this;
+    return earlier(earlier(inquiries.deadline, draining.next), suspectsAt);
   }
 
   handle(
@@ -204,7 +200,6 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
       case "name":
         this.own = command.process;
         this.#introduceToAll(call);
-        if (this.newcomers.size > 0) this.meetAt = later(call.now, RESPONSE_MS);
         return call.effects.signal({
           type: "processNamed",
           peer: this.#members.local.peer,
@@ -233,7 +228,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     }
   }
 
-  #onSignal(signal: NodeSignal, call: Call): void {
+  #onSignal(signal: InternalSignal, call: Call): void {
     const { peer } = signal;
     switch (signal.type) {
       case "processMissing":
@@ -243,26 +238,26 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
       case "incarnationRaised":
         // Without discovery, a node's exit is reported only by its own notice, which already
         // carries the incarnation.
-        return this.#meetsMembers ? this.#introduceToAll(call) : undefined;
+        return this.#hasDiscovery ? this.#introduceToAll(call) : undefined;
       case "peerSuspected":
         // Without discovery, other members have no source of evidence that this node lacks.
-        if (!this.#meetsMembers || !this.contacts.has(peer)) return;
-        this.suspects.add(peer);
+        if (!this.#hasDiscovery || !this.contacts.has(peer)) return;
+        this.suspects.set(peer, call.now);
         this.suspectsAt = earlier(this.suspectsAt, later(call.now, RESPONSE_MS));
         return this.#search((this.contacts.get(peer) as Contact).process, call);
       case "peerUp":
-        if (!this.#meetsMembers) return;
+        if (!this.#hasDiscovery) return;
         // The peer has missed the changes of this node's incarnation while this node considered the
         // peer dead.
         if (this.own !== "" && this.contacts.get(peer)?.isLinked === false) {
           call.effects.send(peer, this.#introduction());
         }
-        this.newcomers.add(peer);
-        if (this.own !== "") this.meetAt = earlier(this.meetAt, later(call.now, RESPONSE_MS));
         return;
+      case "watchIntroduced":
+        return this.#hasDiscovery ? this.#onWatchIntroduced(signal, peer, call) : undefined;
+      case "watchEnded":
+        return this.#inquire(this.contacts.get(peer)?.process ?? "", true, call);
       case "peerDown":
-        this.newcomers.delete(peer);
-        this.#endMeeting(peer, call);
         if (signal.reason === "moved" || signal.reason === "forgotten") this.#forgetUnlinked(peer);
         return;
       default:
@@ -271,7 +266,6 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
 
   #onTimeout(call: Call): void {
     const { now, effects } = call;
-    if (this.meetAt <= now) this.#meet(call);
     if (this.suspectsAt <= now) this.#searchSuspects(call);
     for (let id = this.draining.takeDue(now); id !== undefined; id = this.draining.takeDue(now)) {
       this.#report(id, call);
@@ -283,38 +277,25 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
 
   // Tracking which process runs as each peer.
 
-  #meet({ rng, effects }: Call): void {
-    const unknown = [...this.newcomers].filter((peer) => {
-      const contact = this.contacts.get(peer);
-      const isKnown =
-        contact !== undefined && (contact.isLinked || !this.exited.has(contact.process));
-      return !isKnown && this.#peers.channelsOf(peer) !== NO_CHANNELS;
-    });
-    this.newcomers.clear();
-    this.meetAt = NEVER;
-    const known = [...this.contacts.keys()].filter((peer) => this.#isLive(peer)).length;
-    while (known + this.meetings.size < ENOUGH_CONTACTS && unknown.length > 0) {
-      const [peer] = unknown.splice(rng.below(unknown.length), 1) as [PeerId];
-      this.meetings.add(peer);
-      effects.link(peer);
-    }
+  #contactOf(peer: PeerId): Contact {
+    const known = this.contacts.get(peer);
+    if (known !== undefined) return known;
+    const contact = { process: "", incarnation: 0, isCurrent: false, isLinked: false };
+    this.#peers.retain(peer);
+    this.contacts.set(peer, contact);
+    return contact;
   }
 
-  #endMeeting(peer: PeerId, { effects }: Call): void {
-    if (this.meetings.delete(peer)) effects.unlink(peer);
+  /** An open link takes precedence, because the watch may belong to another process. */
+  #onWatchIntroduced(identity: ProcessIdentity, peer: PeerId, call: Call): void {
+    this.#onIntroduction(identity, peer, !this.#contactOf(peer).isLinked, call);
   }
 
   #onLinkUp({ peer, identities }: LinkUp, call: Call): void {
-    if (identities === undefined) {
-      this.#endMeeting(peer, call);
-      return this.#forget(peer);
-    }
-    const known = this.contacts.get(peer);
-    if (known === undefined) this.#peers.retain(peer);
-    const contact = known ?? { process: "", incarnation: 0, isCurrent: false, isLinked: true };
+    if (identities === undefined) return this.#forget(peer);
+    const contact = this.#contactOf(peer);
     contact.isLinked = true;
     contact.isCurrent = false;
-    this.contacts.set(peer, contact);
     const { sent, received } = identities;
     const { process, incarnation } = this.identity;
     const isOutdated = sent.process !== process || sent.incarnation !== incarnation;
@@ -324,7 +305,6 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
 
   /** Handles a link that has closed or a dial that has failed. */
   #onLinkDown(peer: PeerId, call: Call): void {
-    this.#endMeeting(peer, call);
     const contact = this.contacts.get(peer);
     if (contact === undefined) return;
     const { process, isLinked: wasLinked } = contact;
@@ -337,7 +317,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   #onIntroduction(
     { process, incarnation }: ProcessIdentity,
     peer: PeerId,
-    isOnLink: boolean,
+    isConnected: boolean,
     call: Call,
   ): void {
     const contact = this.contacts.get(peer);
@@ -345,9 +325,9 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (contact.process === process) {
       contact.incarnation = Math.max(contact.incarnation, incarnation);
     }
-    // Only a link can introduce a new process, because a datagram may be late and its source
+    // Only a connection can introduce a new process, because a datagram may be late and its source
     // address does not prove the sender's name.
-    if (!isOnLink) return;
+    if (!isConnected) return;
     if (contact.process !== process) {
       // Only the process that currently owns the socket can confirm that an earlier owner has
       // exited, so ask it.
@@ -359,7 +339,6 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
       contact.incarnation = incarnation;
     }
     contact.isCurrent = true;
-    this.#endMeeting(peer, call);
   }
 
   #introduceToAll({ effects }: Call): void {
@@ -423,8 +402,10 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   }
 
   #searchSuspects(call: Call): void {
-    for (const peer of this.suspects) {
-      if (this.#rowOf(peer)?.state !== "suspect") this.suspects.delete(peer);
+    for (const [peer, since] of this.suspects) {
+      const row = this.#rowOf(peer);
+      const isRecentCrash = row?.reason?.type === "crashed" && call.now - since < CRASH_SEARCH_MS;
+      if (row?.state !== "suspect" && !isRecentCrash) this.suspects.delete(peer);
       else this.#search((this.contacts.get(peer) as Contact).process, call);
     }
     this.suspectsAt = this.suspects.size === 0 ? NEVER : later(call.now, RESPONSE_MS);

@@ -12,6 +12,7 @@
  *              a recently unreachable member says dead     suspect
  *     dead     the suspicion expires                       dead
  *              another member declares the member dead     dead, unless it answers the last calls
+ *              witnesses agree that it has crashed         dead, unless it answers the last calls
  *              the member's process has exited             dead
  *              the member or an operator sent the claim    left
  *     any      the claim is about this node, and wrong     refuted with a higher incarnation
@@ -46,7 +47,6 @@ import type {
   PathQueries,
   PeerId,
   Peers,
-  ProbeSeq,
 } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
@@ -71,7 +71,7 @@ import type { ClaimSource, Informant, Reason } from "../reasons.ts";
 import { capabilitiesIn, channelsIn, clusterIn } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
-import { Suspicions } from "./suspicion.ts";
+import { CALLERS, Suspicions } from "./suspicion.ts";
 import type { Suspicion, SuspicionEffects, Verdict } from "./suspicion.ts";
 import { Takeovers } from "./takeovers.ts";
 import type { Takeover } from "./takeovers.ts";
@@ -124,6 +124,14 @@ interface Admission extends MembershipHooks {
   readonly cluster?: string | undefined;
 }
 
+interface ClaimsInit extends Admission {
+  readonly peers: Peers;
+  /** Whether only a sample of a large cluster sends last calls. */
+  readonly knowsCrashes?: boolean | undefined;
+  /** Called after a member has joined, has made a new alive claim, or has gone. */
+  readonly changed?: (member: Member) => void;
+}
+
 /** memberlist retransmits a claim 12 times among 100 to 999 members: four rounds of three. */
 const EXIT_ROUNDS = 4;
 
@@ -164,12 +172,14 @@ export class Claims implements SuspicionEffects {
   readonly #pinger: Pinger;
   readonly #declarations: Declarations | undefined;
   readonly #symptoms: Symptoms | undefined;
+  readonly #sharesCalls: boolean;
+  readonly #changed: ClaimsInit["changed"];
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
   constructor(
     config: MembershipConfig,
-    { peers, admit, admitMerge, allows, cluster }: Admission & { readonly peers: Peers },
+    { peers, admit, admitMerge, allows, cluster, knowsCrashes, changed }: ClaimsInit,
     call: CurrentCall,
     table: MemberTable,
     local: LocalMember,
@@ -189,7 +199,11 @@ export class Claims implements SuspicionEffects {
     this.#declarations = declarations;
     this.#symptoms = symptoms;
     this.suspicions = new Suspicions(config);
-    this.takeovers = new Takeovers(config, pinger);
+    this.#sharesCalls = knowsCrashes === true;
+    this.#changed = changed;
+    this.takeovers = new Takeovers(config, pinger.inquiries, (takeover, isAnswered) => {
+      this.#handleVerified(takeover, isAnswered);
+    });
     this.forgotten = new Forgotten(config);
     this.gone = new GoneMembers(config);
     this.lost = new LostMembers(config);
@@ -357,20 +371,6 @@ export class Claims implements SuspicionEffects {
     if (!this.takeovers.verify(takeover, this.#call.now)) this.drop("takeoverWaits");
   }
 
-  /** Handles the ack of a ping that verifies a member's change of address. */
-  handleAck(seq: ProbeSeq): void {
-    const takeover = this.takeovers.takeAnswered(seq);
-    if (takeover !== undefined) this.#handleVerified(takeover, true);
-  }
-
-  handleTakeoverTimeout(): void {
-    for (;;) {
-      const takeover = this.takeovers.takeUnanswered(this.#call.now);
-      if (takeover === undefined) return;
-      this.#handleVerified(takeover, false);
-    }
-  }
-
   /**
    * Handles the result of verifying a takeover. `answered` is true if a node with this name has
    * answered at the pinged address.
@@ -409,6 +409,11 @@ export class Claims implements SuspicionEffects {
       const split = key.lastIndexOf(" ");
       return { name: key.slice(0, split), claimed: key.slice(split + 1) as Address, at };
     });
+  }
+
+  /** Reports that a live member is now a new process. */
+  handleRestart(member: Member): void {
+    this.#emit("update", member, { type: "restarted" });
   }
 
   // Handling of suspect and dead claims, including graceful leaves.
@@ -493,12 +498,20 @@ export class Claims implements SuspicionEffects {
     this.#fail(member, claim, verdict ?? { type: "suspicionExpired", ...facts });
   }
 
+  /** Suspects a live member that witnesses could not reach, and gives it `callsMs` to refute. */
+  handleCrash(member: Member, incarnation: Incarnation, verdict: Verdict, callsMs: number): void {
+    const claim = { type: "suspect", incarnation, node: member.name, from: verdict.by } as const;
+    if (member.state === "alive") this.#suspect(member, claim, verdict);
+    else this.#raiseIncarnation(member, incarnation);
+    this.suspicions.hasten(member, verdict, callsMs, this.#call.now);
+  }
+
   /**
    * Handles a member whose process has certainly exited. The process has made no claim with an
    * incarnation above `last`.
    */
   handleExited(member: Member, last: Incarnation, hasLeft: boolean): void {
-    if (member.state === "left" || (member.state === "dead" && !hasLeft)) return;
+    if (member.state === "left") return;
     const { name: node, address } = member;
     const incarnation = Math.max(member.incarnation, last) as Incarnation;
     if (hasLeft) {
@@ -506,8 +519,23 @@ export class Claims implements SuspicionEffects {
       return this.handleDead(claim, { via: "gossip", address });
     }
     const claim = exitClaim(node, incarnation);
-    this.#fail(member, claim, { type: "exited" });
-    if (!this.#config.piggyback) this.#sendToAll(claim);
+    if (this.#applyExit(member, claim) && !this.#config.piggyback) this.#sendToAll(claim);
+  }
+
+  /**
+   * Applies evidence of an exit, and returns whether the evidence is new. For a member that is
+   * already dead, it changes the reason, without a second event.
+   */
+  #applyExit(member: Member, claim: Dead): boolean {
+    if (member.reason.type === "exited") return false;
+    const reason = { type: "exited" } as const;
+    if (member.state === "dead") {
+      this.#raiseIncarnation(member, claim.incarnation);
+      this.#table.setState(member, "dead", reason, member.stateChangedAt);
+      this.#record("fail", member, reason);
+      this.#spread(claim);
+    } else this.#fail(member, claim, reason);
+    return true;
   }
 
   /** Handles another node's claim that a member is dead, or a member's own graceful leave. */
@@ -518,14 +546,14 @@ export class Claims implements SuspicionEffects {
     const member = this.#table.get(node);
     if (member === undefined) return this.#handleUnknownLeave(claim, source);
     if (incarnation < member.incarnation || member.state === "left") return;
-    // A dead member accepts only a leave, whether the member or an operator sent it. The member
+    if (by === BY_EVIDENCE) return void this.#applyExit(member, claim);
+    // Otherwise, a dead member accepts only a leave, whether the member or an operator sent it. The member
     // then counts as left, and this node no longer tries to reach it.
     if (member.state === "dead" && node !== by) return;
     const from = this.#informant(source);
     if (node === by) {
       return this.#depart(member, claim, { type: "left", from });
     }
-    if (by === BY_EVIDENCE) return this.#fail(member, claim, { type: "exited" });
     const verdict = { type: "declaredDead", by, from } as const;
     const verifies = this.#config.suspicion && this.#config.lastCall;
     if (!verifies) return this.#fail(member, claim, verdict);
@@ -689,6 +717,7 @@ export class Claims implements SuspicionEffects {
     this.#declarations?.handleMember(self);
     this.#spread({ type: "dead", incarnation, node: name, from: name });
     this.#emit("leave", self, self.reason);
+    this.#changed?.(self);
   }
 
   /**
@@ -720,6 +749,7 @@ export class Claims implements SuspicionEffects {
     this.#spread(member.aliveClaim);
     this.#signal("peerUp", member);
     this.#emit("join", member, reason);
+    this.#changed?.(member);
   }
 
   /** Handles a member that has restarted or returned at another address. */
@@ -758,21 +788,26 @@ export class Claims implements SuspicionEffects {
     if (wasLost || previous === "suspect") this.#markReturned(member.name, wasLost);
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
-    if (previous === "dead" || previous === "left") {
-      this.#signal("peerUp", member);
-      return this.#emit("join", member, reason);
-    }
-    if (hasMoved) this.#signal("peerUp", member);
+    const wasGone = previous === "dead" || previous === "left";
+    if (wasGone || hasMoved) member.listedSince = member.incarnation;
+    if (wasGone || hasMoved) this.#signal("peerUp", member);
     else if (hasNewCapabilities || hasNewRelease) this.#signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
-    if (hasMoved && previous === "alive") this.#emit("update", member, reason);
+    if (wasGone) this.#emit("join", member, reason);
+    else if (hasMoved && previous === "alive") this.#emit("update", member, reason);
     else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
+    this.#changed?.(member);
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
     this.#raiseIncarnation(member, claim.incarnation);
     this.#table.setState(member, "suspect", reason, this.#call.now);
-    this.suspicions.start(member, claim.from, this.#table.liveCount, this.#call.now);
+    const { liveCount } = this.#table;
+    const { now, rng } = this.#call;
+    const isSampled =
+      this.#sharesCalls && liveCount > CALLERS && claim.from !== this.#local.member.name;
+    const isCaller = !isSampled || rng.below(liveCount) < CALLERS;
+    this.suspicions.start(member, claim.from, liveCount, now, isCaller);
     this.#spread(claim);
     this.#signal("peerSuspected", member);
     this.#emit("suspect", member, reason);
@@ -784,6 +819,7 @@ export class Claims implements SuspicionEffects {
     this.#spread(claim);
     this.#peerDown(member.peer, "failed");
     this.#emit("fail", member, reason);
+    this.#changed?.(member);
   }
 
   #depart(member: Member, claim: Dead, reason: Reason): void {
@@ -793,6 +829,7 @@ export class Claims implements SuspicionEffects {
     this.#spread(claim);
     if (!wasDead) this.#peerDown(member.peer, "left");
     this.#emit("leave", member, reason);
+    this.#changed?.(member);
   }
 
   /** Refutes a wrong claim about this node by announcing a higher incarnation. */

@@ -25,6 +25,13 @@
  * Another member's dead claim starts the last calls immediately, so the suspicion then expires
  * within a probe interval.
  *
+ * A verdict of witnesses (crashes/verdicts.ts) starts the last calls too, and allows them only a
+ * few round trips.
+ *
+ * When all members suspect the same member, their last calls would flood it. In a large cluster,
+ * only a sample of _callers_ therefore sends them. Any other node lets the suspicion expire only
+ * after another member has declared the suspect dead, and otherwise makes its own calls later.
+ *
  * A suspicion does not expire while bytes from the suspect arrive on a link, because a saturated
  * line delays or drops acks and refutations. The bytes neither prevent nor restart a suspicion:
  * they may have been queued before a crash, and must not delay its detection.
@@ -39,7 +46,7 @@ import type { Member } from "../members/member.ts";
 import type { Reason } from "../reasons.ts";
 
 /** Another member's claim that the suspect is dead. */
-export type Verdict = Extract<Reason, { readonly type: "declaredDead" }>;
+export type Verdict = Extract<Reason, { readonly type: "declaredDead" | "crashed" }>;
 
 export type SuspicionConfig = Pick<
   MembershipConfig,
@@ -83,6 +90,12 @@ interface RunningSuspicion extends Suspicion {
   earlyCallAt: Instant;
   verdict: Verdict | undefined;
   verifiedAt: Instant;
+  /** How long the suspect's link must have been silent before the suspicion expires. */
+  silenceMs: number;
+  /** Whether this node sends its last calls even if all members send theirs. */
+  isCaller: boolean;
+  /** Whether this node has left a last call to the callers. */
+  hasSkippedCalls: boolean;
 }
 
 export interface SuspicionEffects {
@@ -127,7 +140,7 @@ export class Suspicions {
   }
 
   /** Begins to suspect `member`. `liveCount` includes the suspect and this node. */
-  start(member: Member, by: string, liveCount: number, now: Instant): void {
+  start(member: Member, by: string, liveCount: number, now: Instant, isCaller = true): void {
     const { suspicion, suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
     const confirmationsNeeded = this.#confirmationsNeeded(liveCount);
     // With `suspicion: false` (SWIM without §4.2), an unresponsive member gets no time to refute.
@@ -148,6 +161,9 @@ export class Suspicions {
       earlyCallAt: this.#config.lastCall ? later(now, minMs) : NEVER,
       verdict: undefined,
       verifiedAt: NEVER,
+      silenceMs: minMs,
+      isCaller,
+      hasSkippedCalls: false,
     });
     this.#schedule(member, now);
   }
@@ -183,8 +199,20 @@ export class Suspicions {
     if (suspicion === undefined || suspicion.verdict !== undefined) return;
     suspicion.verdict = verdict;
     const { probeIntervalMs } = this.#config;
+    // A claim that comes long before the timeout is not the result of the callers' last calls.
+    suspicion.isCaller ||= endOf(suspicion) - now > CALLERS_LEAD * probeIntervalMs;
     const earliest = later(suspicion.startedAt, probeIntervalMs);
     suspicion.verifiedAt = laterOf(earliest, later(now, (LAST_CALLS / 2) * this.#callMs));
+    this.#schedule(member, now);
+  }
+
+  /** Ends the suspicion of `member` after `callsMs`, because witnesses agree that it has crashed. */
+  hasten(member: Member, verdict: Verdict, callsMs: number, now: Instant): void {
+    const suspicion = this.running.get(member) as RunningSuspicion;
+    suspicion.verdict = verdict;
+    suspicion.verifiedAt = earlier(suspicion.verifiedAt, later(now, callsMs));
+    suspicion.heldUntil = earlier(suspicion.heldUntil, suspicion.verifiedAt);
+    suspicion.silenceMs = callsMs;
     this.#schedule(member, now);
   }
 
@@ -234,24 +262,54 @@ export class Suspicions {
         this.#schedule(member, now);
         if (this.#countCall(MAX_EARLY_CALLS, now)) effects.lastCall(member);
       } else if (suspicion.callsLeft > 0) {
-        const callsThatFit = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
-        suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, callsThatFit);
-        const mayCall = this.#mayCall(suspicion, now);
-        if (!mayCall && suspicion.callsLeft === 0) {
-          suspicion.callsLeft = 1;
-          suspicion.heldUntil = later(
-            this.callsSince,
-            this.#config.probeIntervalMs + 2 * this.#callMs,
-          );
-        }
-        if (mayCall) suspicion.callsSent++;
-        this.#schedule(member, now);
-        if (mayCall) effects.lastCall(member);
-        else effects.drop("tooManyLastCalls");
+        this.#call(member, suspicion, now, effects);
+      } else if (suspicion.hasSkippedCalls && suspicion.verdict === undefined) {
+        this.#becomeCaller(member, suspicion, now);
       } else {
         this.#expireIfSilent(member, suspicion, now, effects);
       }
     }
+  }
+
+  #call(
+    member: Member,
+    suspicion: RunningSuspicion,
+    now: Instant,
+    effects: SuspicionEffects,
+  ): void {
+    const callsThatFit = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
+    suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, callsThatFit);
+    const isSkipped = !suspicion.isCaller && this.#isSharedByAll(suspicion);
+    const mayCall = isSkipped || this.#mayCall(suspicion, now);
+    if (!mayCall && suspicion.callsLeft === 0) {
+      suspicion.callsLeft = 1;
+      suspicion.heldUntil = later(this.callsSince, this.#config.probeIntervalMs + 2 * this.#callMs);
+    }
+    if (mayCall) suspicion.callsSent++;
+    this.#schedule(member, now);
+    if (isSkipped) suspicion.hasSkippedCalls = true;
+    else if (mayCall) effects.lastCall(member);
+    else effects.drop("tooManyLastCalls");
+  }
+
+  /**
+   * Whether the other members are making last calls too, and gossip is quick enough to bring their
+   * result.
+   */
+  #isSharedByAll({ verdict, confirmedBy, confirmationsNeeded }: RunningSuspicion): boolean {
+    if (verdict?.type === "crashed") return true;
+    const isConfirmed = confirmationsNeeded > 0 && confirmedBy.length >= confirmationsNeeded;
+    return isConfirmed && this.running.size <= FEW_SUSPECTS;
+  }
+
+  /** Waits for the callers' dead claim, which ends the suspicion at once, and then calls itself. */
+  #becomeCaller(member: Member, suspicion: RunningSuspicion, now: Instant): void {
+    suspicion.isCaller = true;
+    suspicion.hasSkippedCalls = false;
+    suspicion.callsLeft = suspicion.callsSent = LAST_CALLS;
+    suspicion.earlyCallAt = NEVER;
+    suspicion.heldUntil = later(now, (CALLERS_LEAD + 1) * this.#config.probeIntervalMs);
+    this.#schedule(member, now);
   }
 
   #expireIfSilent(
@@ -272,12 +330,12 @@ export class Suspicions {
   }
 
   /**
-   * The time from which a suspect counts as silent: the minimum timeout after its last bytes. That
+   * The time from which a suspect counts as silent: usually the minimum timeout after its last bytes. That
    * delays the detection of a crash only if bytes arrive more than a probe interval after the
    * crash. The papers' variants, which have no last calls, ignore links.
    */
-  #silentAt({ minTimeoutMs }: Suspicion, receivedAt: number): Instant {
-    return (this.#config.lastCall ? receivedAt + minTimeoutMs : -Infinity) as Instant;
+  #silentAt({ silenceMs }: RunningSuspicion, receivedAt: number): Instant {
+    return (this.#config.lastCall ? receivedAt + silenceMs : -Infinity) as Instant;
   }
 
   /**
@@ -376,6 +434,13 @@ export const MAX_LAST_CALLS = 512;
  * prevent live members from being declared dead.
  */
 const MAX_EARLY_CALLS = MAX_LAST_CALLS / 2;
+
+/** The expected number of members that send their last calls to a member that all suspect. */
+export const CALLERS = 100;
+/** The number of probe intervals that a dead claim needs to reach the members of a large cluster. */
+const CALLERS_LEAD = 2;
+/** With more suspects than this, as in a partition, claims wait for each other in the queue. */
+const FEW_SUSPECTS = 8;
 
 function endOf(suspicion: RunningSuspicion): Instant {
   const { startedAt, timeoutMs, excusedMs, heldUntil, verifiedAt } = suspicion;

@@ -288,6 +288,17 @@ export class PushPull {
   }
 
   /**
+   * Gives up an accepted stream on which nothing has been read yet, and returns its source address.
+   * Returns `undefined` for any other stream.
+   */
+  surrender(exchange: ExchangeId, now: Instant): Address | undefined {
+    const session = this.sessions.get(exchange);
+    if (session?.role !== "accepted" || session.receivedBytes > 0) return undefined;
+    this.#finish(session, undefined, now);
+    return session.address;
+  }
+
+  /**
    * Extends every exchange by `lateMs`, the time for which this node was delayed. Each exchange
    * also gets at least one more probe interval, because the peer may be waiting for this node.
    */

@@ -101,5 +101,6 @@ function bytesOf({ reason }: HistoryEntry): number {
   let letters = 0;
   if ("relays" in reason) for (const name of reason.relays) letters += name.length;
   if ("confirmedBy" in reason) for (const name of reason.confirmedBy) letters += name.length;
+  if ("witnesses" in reason) for (const name of reason.witnesses) letters += name.length;
   return ENTRY_BYTES + 2 * letters;
 }

@@ -241,7 +241,12 @@ export class MemberTable implements Audience, PeerSampler {
 
   /** Chooses up to `count` alive members for an indirect probe of `target`. */
   relays(target: Member, count: number, rng: Rng): Member[] {
-    return this.byState.choose("alive", count, rng, (member) => member !== target);
+    return this.choose(count, rng, (member) => member !== target);
+  }
+
+  /** Chooses up to `count` alive members that pass the filter. */
+  choose(count: number, rng: Rng, passes: (member: Member) => boolean): Member[] {
+    return this.byState.choose("alive", count, rng, passes);
   }
 
   /**
@@ -255,7 +260,7 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   randomAlive(rng: Rng): Member | undefined {
-    return this.byState.choose("alive", 1, rng, () => true)[0];
+    return this.choose(1, rng, () => true)[0];
   }
 
   #enter(member: Member): void {

@@ -65,6 +65,11 @@ export class Member {
    * stored. `History` owns this field.
    */
   isOwnHistory = false;
+  /**
+   * The incarnation at which the application last learned of a new process with this name, from a
+   * join, a move or a restart.
+   */
+  listedSince: Incarnation;
 
   constructor(
     aliveClaim: StoredClaim,
@@ -76,7 +81,7 @@ export class Member {
     this.peer = peer;
     this.address = address;
     this.aliveClaim = aliveClaim;
-    this.incarnation = aliveClaim.incarnation;
+    this.incarnation = this.listedSince = aliveClaim.incarnation;
     this.stateChangedAt = now;
     this.reason = reason;
   }

@@ -27,7 +27,8 @@ export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 export type PingOwner =
   | "relay"
   | "sweep"
-  | "takeovers"
+  | "inquiries"
+  | "accusations"
   | "healer"
   | "pings"
   | "udpWatch"

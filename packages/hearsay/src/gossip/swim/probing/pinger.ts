@@ -33,6 +33,7 @@ import type { MemberTable } from "../members/member-table.ts";
 import { knowsTcpPings } from "../versions.ts";
 import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../wire.ts";
 import type { Ack, IndirectPing, Nack, Ping } from "../wire.ts";
+import { Inquiries } from "./inquiries.ts";
 import { PingNumbers, UNUSED_SEQ } from "./ping-numbers.ts";
 import type { ProberEffects } from "./prober.ts";
 import { Relay } from "./relay.ts";
@@ -51,6 +52,7 @@ interface PingerInit {
 export class Pinger implements ProberEffects, RelayEffects {
   readonly numbers: PingNumbers = new PingNumbers();
   readonly relay: Relay;
+  readonly inquiries: Inquiries;
   readonly tcpPinger: TcpPinger = new TcpPinger();
   readonly udpWatch: UdpWatch = new UdpWatch();
   readonly unreachable: ProberEffects["unreachable"];
@@ -82,6 +84,7 @@ export class Pinger implements ProberEffects, RelayEffects {
     const { node, addr, port } = local.member.aliveClaim;
     this.#source = { sourceAddr: addr, sourcePort: port, sourceNode: node };
     this.relay = new Relay(config, this.numbers);
+    this.inquiries = new Inquiries(config, call, this);
     this.unreachable = unreachable;
   }
 

@@ -80,6 +80,16 @@ export class TcpPinger {
     effects.dial(exchange, to);
   }
 
+  /** Whether this ping is dialing or waiting for its ack. */
+  isPending(seq: ProbeSeq): boolean {
+    return [...this.attempts.values()].some(({ ping }) => ping.seq === seq);
+  }
+
+  /** The sequence number of the ping on this stream, if the ping has not ended. */
+  seqOf(exchange: ExchangeId): ProbeSeq | undefined {
+    return this.attempts.get(exchange)?.ping.seq;
+  }
+
   /** Whether this ping has connected. */
   isOpen(seq: ProbeSeq): boolean {
     return [...this.attempts.values()].some(({ ping, isOpen }) => ping.seq === seq && isOpen);

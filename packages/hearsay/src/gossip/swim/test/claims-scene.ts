@@ -55,6 +55,7 @@ export class ClaimsScene {
   /** Every event so far. */
   readonly events: MembershipEvent[] = [];
   readonly #call = new CurrentCall();
+  readonly #inquiries: Pinger["inquiries"];
   #lastPing = 0 as ProbeSeq;
   #lines: string[] = [];
 
@@ -84,6 +85,7 @@ export class ClaimsScene {
     this.local = new LocalMember(table.addSelf(aliveClaim, address, { type: "started" }, this.now));
     const health = { change: () => this.#lines.push("refuted") };
     const pinger = new Pinger(config, { peers }, call, table, this.local, () => {});
+    this.#inquiries = pinger.inquiries;
     this.claims = new Claims(config, { peers, admit }, call, table, this.local, health, pinger);
     ({ suspicions: this.suspicions, forgotten: this.forgotten, lost: this.lost } = this.claims);
     for (const name of others) this.alive(name, 1);
@@ -129,21 +131,21 @@ export class ClaimsScene {
 
   /** The member that was pinged last answers. */
   answer(): string[] {
-    return this.#run(() => this.claims.handleAck(this.#lastPing));
+    return this.#run(() => this.#inquiries.handleAck(this.#lastPing));
   }
 
   /** After `ms`, the address that was pinged last refuses the connection. */
   refuse(ms: number): void {
     this.wait(ms);
-    this.claims.takeovers.handleRefused(this.#lastPing, this.now);
+    this.#inquiries.handleTcpPinged(this.#lastPing, "refused");
   }
 
   /** No member answers the pings for a name that is claimed at another address. */
   silence(): string[] {
     return this.#run(() => {
-      while (this.claims.takeovers.deadline < NEVER) {
-        this.#call.now = this.claims.takeovers.deadline;
-        this.claims.handleTakeoverTimeout();
+      while (this.#inquiries.deadline < NEVER) {
+        this.#call.now = this.#inquiries.deadline;
+        this.#inquiries.handleTimeout(this.now);
       }
     });
   }

@@ -1,0 +1,64 @@
+/**
+ * Spreads the verdict that a member has crashed, and its refutation, without waiting for gossip.
+ *
+ *     verdict ──▶ forwarded at once; the member is suspect ──last calls──▶ dead
+ *                                                          └─refuted────▶ forwarded at once
+ *
+ * A verdict is no evidence of an exit. It ends in an ordinary dead claim, which the member can
+ * refute, and which ends no lease.
+ * @see docs/protocols/crashes.md#verdicts
+ * @module
+ */
+import { LazySet } from "../../../core/kernel/index.ts";
+import type { Claims } from "../claims/claims.ts";
+import { isGone } from "../members/member.ts";
+import type { Member } from "../members/member.ts";
+import type { CrashContext } from "./context.ts";
+import type { CrashVerdict } from "./wire.ts";
+
+export class Verdicts {
+  readonly #context: CrashContext;
+  readonly #claims: Pick<Claims, "handleCrash">;
+  /** The members whose last calls a verdict has started. */
+  private readonly convicted = new LazySet<Member>();
+
+  constructor(context: CrashContext, claims: Pick<Claims, "handleCrash">) {
+    this.#context = context;
+    this.#claims = claims;
+  }
+
+  handleVerdict(verdict: CrashVerdict): void {
+    const context = this.#context;
+    const { node, incarnation, witnesses, rttMs } = verdict;
+    const [by = ""] = witnesses;
+    // A dead claim by its subject would be a leave, and a dead claim by nobody would be evidence.
+    if (by === "" || by === node) return context.call.effects.drop("malformed");
+    const member = context.table.get(node);
+    if (member === undefined || member === context.self || this.convicted.has(member)) return;
+    if (isGone(member) || incarnation < member.incarnation) return;
+    const reason = { type: "crashed", by, witnesses } as const;
+    this.#claims.handleCrash(member, incarnation, reason, context.patienceMs(rttMs));
+    this.convicted.add(member);
+    context.flood(verdict, member);
+  }
+
+  /** Handles the end of the suspicion against a member. */
+  handleMember(member: Member): void {
+    if (!this.convicted.delete(member)) return;
+    const { reason, state } = member;
+    if (state === "alive") this.#context.flood(member.aliveClaim, member);
+    else if (reason.type === "crashed" && reason.by === this.#context.self.name) {
+      this.#tellOthers(member, reason.by);
+    }
+  }
+
+  /** The watcher sends the dead claim directly to the members that cannot read a verdict. */
+  #tellOthers({ name: node, incarnation }: Member, from: string): void {
+    const context = this.#context;
+    const claim = { type: "dead", incarnation, node, from } as const;
+    for (const member of context.table.all()) {
+      if (member.state !== "alive" || member === context.self || context.isReader(member)) continue;
+      context.call.effects.send(member.peer, claim);
+    }
+  }
+}
