@@ -23,6 +23,10 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
   ),
   usage("the same, with encryption and a label", "cluster a b key=k1 label=dc1"),
   usage(
+    "with watches, as `createNode` has them: all nodes know of a `kill` within a second; for a lost host, `isolate` the node first",
+    "cluster a b c watches=true",
+  ),
+  usage(
     "a topic, as `createNode` runs it; `topics` checks that every subscriber has received each message or reported its loss",
     "cluster a b c topics=pubsub",
     "publish a",

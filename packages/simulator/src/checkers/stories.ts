@@ -5,9 +5,12 @@
  *                           │ ◀── alive ───────── │                 ▲       (a higher incarnation)
  *                           └──── fail, leave ────┴─────────────────┘
  *
+ * An `update` changes no state. It concerns an alive member, except that a restart can also be
+ * reported while the new process is suspect.
  * @module
  */
 import type {
+  MemberEvent,
   MembershipEvent,
   MemberState,
   MemberView,
@@ -30,13 +33,13 @@ const WHOLE_TABLE_MS = 200;
 
 type MemberEventType = Exclude<MembershipEvent["type"], "conflict">;
 
-/** For each event, the states in which it may occur and the state that it leads to. */
-const TRANSITIONS: Readonly<
-  Record<
-    MemberEventType,
-    { readonly from: readonly (MemberState | undefined)[]; readonly to: MemberState }
-  >
-> = {
+/** The states in which an event may occur, and the state that it leads to. */
+interface Transition {
+  readonly from: readonly (MemberState | undefined)[];
+  readonly to: MemberState;
+}
+
+const TRANSITIONS: Readonly<Record<MemberEventType, Transition>> = {
   join: { from: [undefined, "dead", "left"], to: "alive" },
   suspect: { from: ["alive"], to: "suspect" },
   alive: { from: ["suspect"], to: "alive" },
@@ -44,6 +47,8 @@ const TRANSITIONS: Readonly<
   leave: { from: ["alive", "suspect", "dead"], to: "left" },
   fail: { from: ["alive", "suspect"], to: "dead" },
 };
+
+const RESTART_OF_SUSPECT: Transition = { from: ["suspect"], to: "suspect" };
 
 /**
  * Checks that each membership event is consistent with the observer's earlier events, occurs once,
@@ -65,11 +70,10 @@ export class Stories implements Checker {
   }
 
   event({ node, event }: WorldEvent): string | undefined {
-    const { type, member } = event as MembershipEvent;
-    const transition = TRANSITIONS[type as MemberEventType] as
-      | (typeof TRANSITIONS)[MemberEventType]
-      | undefined;
-    if (transition === undefined) return undefined;
+    if (!(event.type in TRANSITIONS)) return undefined;
+    const { type, member, reason } = event as MemberEvent;
+    const isSuspectRestart = reason.type === "restarted" && member.state === "suspect";
+    const transition = isSuspectRestart ? RESTART_OF_SUSPECT : TRANSITIONS[type];
     this.looks++;
     const reported = this.#lastEventsOf(node);
     const { name, incarnation } = member;
@@ -82,6 +86,8 @@ export class Stories implements Checker {
     if (!transition.from.includes(before?.state)) {
       return `${what}, which was ${before?.state ?? "unknown"}`;
     }
+    const flaw = flawOfReason(event as MemberEvent);
+    if (flaw !== undefined) return `${what}, ${flaw}`;
     if (before === undefined) return undefined;
     if (incarnation < before.incarnation)
       return `${what}, after it reported incarnation ${before.incarnation}`;
@@ -101,6 +107,16 @@ export class Stories implements Checker {
     if (reported === undefined) this.#lastEvents.set(node, (reported = new Map()));
     return reported;
   }
+}
+
+function flawOfReason({ type, member, reason }: MemberEvent): string | undefined {
+  if (reason.type === "restarted" && type !== "update") return "because of a restart";
+  if (reason.type !== "crashed") return undefined;
+  if (type !== "suspect" && type !== "fail") return "because of a crash";
+  const { by, witnesses } = reason;
+  const areDistinct = new Set([member.name, ...witnesses]).size === 1 + witnesses.length;
+  if (areDistinct && witnesses[0] === by) return undefined;
+  return `with the watcher ${by} and the witnesses ${witnesses.join(", ")}`;
 }
 
 /**

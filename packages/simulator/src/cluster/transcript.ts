@@ -36,6 +36,7 @@ export function sentence({ node, event }: WorldEvent, nameOf: NameOf): string | 
       if (known.member.name === node) return `refutes, incarnation ${known.member.incarnation}`;
       return `${known.member.name} is alive again, incarnation ${known.member.incarnation}`;
     case "update":
+      if (known.reason.type === "restarted") return `${known.member.name} has restarted`;
       if (known.member.name === node) return `takes the tags ${tagsText(known.member)}`;
       return `${known.member.name} has the tags ${tagsText(known.member)}`;
     case "leave":
@@ -91,6 +92,8 @@ function suspicionOf({ reason }: EventOf<"suspect">, nameOf: NameOf): string {
       return `, accused by ${reason.by}`;
     case "toldByState":
       return `, ${reason.state} to ${nameOf(reason.from.address)}`;
+    case "crashed":
+      return `: crashed, witnessed by ${reason.witnesses.join(", ")}`;
     default:
       return "";
   }
@@ -102,6 +105,8 @@ function fails({ member, reason }: EventOf<"fail">): string {
       return `declares ${member.name} dead after ${Math.round(reason.timeoutMs)}ms`;
     case "declaredDead":
       return `hears that ${member.name} is dead, declared by ${reason.by}`;
+    case "crashed":
+      return `declares ${member.name} dead: crashed, witnessed by ${reason.witnesses.join(", ")}`;
     default:
       return `takes ${member.name} for dead`;
   }

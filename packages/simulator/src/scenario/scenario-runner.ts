@@ -143,7 +143,7 @@ export class ScenarioRunner {
     const parts = new ScenarioParts(command);
     this.#parts = parts;
     const membership = Object.fromEntries(
-      [...settings].map(([key, value]) => [key, key === "preset" ? value : Number(value)]),
+      [...settings].map(([key, value]) => [key, membershipValue(key, value)]),
     );
     const { watch, wire = "bytes", ...options } = this.#options;
     const key = command.key || (wire === "sealed" ? FIRST_KEY : "");
@@ -323,4 +323,9 @@ function agreement(cluster: Cluster): string[] {
 function counts({ faultCounts }: Cluster): string[] {
   const fired = Object.entries(faultCounts).filter(([, count]) => count > 0);
   return [fired.map(([fault, count]) => `${fault} ${count}`).join("  ")];
+}
+
+function membershipValue(key: string, text: string): string | number | boolean {
+  if (key === "preset") return text;
+  return text === "true" || text === "false" ? text === "true" : Number(text);
 }
