@@ -1,10 +1,14 @@
-import type { HearsayNode, MemberView } from "hearsay";
+import type { HearsayNode } from "hearsay";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ClusterEvents } from "./cluster-events.ts";
 
 /** What Serf's agent tells of the same. */
 const reported: string[] = [];
-let happen: (type: "join" | "leave" | "fail" | "update", name: string) => void;
+let happen: (
+  type: "join" | "leave" | "fail" | "update",
+  name: string,
+  more?: { reason?: string; role?: string },
+) => void;
 let send: (name: string, payload: string, options?: { ltime?: number; coalesce?: boolean }) => void;
 let events: ClusterEvents;
 
@@ -17,7 +21,10 @@ beforeEach(() => {
     return () => void listeners.delete(type);
   };
   const node = { on, members: () => [], serf: { on } } as unknown as HearsayNode;
-  happen = (type, name) => listeners.get(type)?.({ member: { name } as MemberView });
+  happen = (type, name, { reason = "heardAlive", role = "web" } = {}) => {
+    const member = { name, tags: new Map([["role", role]]) };
+    listeners.get(type)?.({ member, reason: { type: reason } });
+  };
   send = (name, payload, { ltime = 1, coalesce = true } = {}) => {
     listeners.get("event")?.({ name, payload: Buffer.from(payload), ltime, coalesce });
   };
@@ -68,6 +75,25 @@ test("a member that is back within a second has never been away", () => {
   vi.advanceTimersByTime(1000);
   const updated = "member-update b";
   expect(reported).toEqual(["member-join a", updated, "member-leave a", updated]);
+});
+
+test("a restart is no member-update, and does not hide a join", () => {
+  happen("join", "a");
+  happen("update", "a", { reason: "restarted" });
+  happen("update", "b", { reason: "restarted" });
+  vi.advanceTimersByTime(1000);
+  expect(reported).toEqual(["member-join a"]);
+});
+
+test("a member that is back within a second with other tags is updated", () => {
+  happen("join", "a");
+  vi.advanceTimersByTime(1000);
+  for (let i = 0; i < 2; i++) {
+    happen("fail", "a");
+    happen("join", "a", { role: "db" });
+    vi.advanceTimersByTime(1000);
+  }
+  expect(reported).toEqual(["member-join a", "member-update a"]);
 });
 
 test("of events that may be combined, the latest is told; others at once", () => {

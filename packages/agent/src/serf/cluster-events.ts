@@ -5,9 +5,10 @@
  *     other user events, queries              ──▶ emitted at once
  *
  * Only the last change of each member is emitted, and no change is emitted if the member is back in
- * its last emitted state. Among user events with the same name, only the latest are emitted.
+ * its last emitted state, with the same tags. Among user events with the same name, only the latest are emitted.
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import type { HearsayNode, MemberView, SerfQuestion, SerfUserEvent } from "hearsay";
 import type { MemberKind } from "./event-filter.ts";
 import { followMembers } from "./member-events.ts";
@@ -35,7 +36,7 @@ export class ClusterEvents {
   /** The latest change of each member, until that change is emitted. */
   #changes = new Map<string, Change>();
   /** The last emitted change of each member. */
-  readonly #lastEmitted = new Map<string, MemberKind>();
+  readonly #lastEmitted = new Map<string, Change>();
   #latest = new Map<string, readonly SerfUserEvent[]>();
   #offs: readonly (() => void)[] = [];
 
@@ -84,10 +85,12 @@ export class ClusterEvents {
     const changes = this.#changes;
     this.#changes = new Map();
     const byKind = new Map<MemberKind, MemberView[]>();
-    for (const [name, { kind, member }] of changes) {
-      if (this.#lastEmitted.get(name) === kind && kind !== "member-update") continue;
+    for (const [name, change] of changes) {
+      const kind = kindToEmit(change, this.#lastEmitted.get(name));
+      if (kind === undefined) continue;
+      const { member } = change;
       if (kind === "member-reap") this.#lastEmitted.delete(name);
-      else this.#lastEmitted.set(name, kind);
+      else this.#lastEmitted.set(name, change);
       if (byKind.get(kind)?.push(member) === undefined) byKind.set(kind, [member]);
     }
     for (const [kind, members] of byKind) this.#emit({ kind, members });
@@ -104,6 +107,14 @@ export class ClusterEvents {
   #emit(event: ClusterEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
+}
+
+function kindToEmit({ kind, member }: Change, last: Change | undefined): MemberKind | undefined {
+  if (kind !== last?.kind || kind === "member-update") return kind;
+  // A crash is known so soon that the failure and the next join often share a batch. The batch
+  // must not hide the tags of the new process.
+  const hasNewTags = kind === "member-join" && !isDeepStrictEqual(member.tags, last.member.tags);
+  return hasNewTags ? "member-update" : undefined;
 }
 
 /**

@@ -4,6 +4,8 @@
  *     join, update, leave, fail    ──▶ member-join, member-update, member-leave, member-failed
  *     removed from the member list ──▶ member-reap
  *
+ * A restart is not reported, because in Serf `member-update` means that the member's tags have
+ * changed. If the new process has other tags, a second `update` reports them.
  * @module
  */
 import type { HearsayNode, MemberView } from "hearsay";
@@ -31,7 +33,8 @@ export function followMembers(
    */
   let timer: NodeJS.Timeout | undefined;
   const offs = (["join", "leave", "fail", "update"] as const).map((type) => {
-    return node.on(type, ({ member }) => {
+    return node.on(type, ({ member, reason }) => {
+      if (reason.type === "restarted") return;
       if (type === "leave" || type === "fail") gone.set(member.name, member);
       else gone.delete(member.name);
       if (gone.size > 0) timer ??= setInterval(reap, REAP_EVERY_MS).unref();
