@@ -96,9 +96,9 @@ describe.skipIf(lacksChromium)("the playground", () => {
       await page.getByRole("button", { name: /^Next/ }).click();
       await until(async () => expect(await title.innerText()).not.toBe(shown));
     }
-    expect(titles).toHaveLength(41);
+    expect(titles).toHaveLength(47);
     expect(titles[3]).toMatch(/suspects n4/);
-    expect(titles[19]).toMatch(/among 5 nodes and among 500/);
+    expect(titles[25]).toMatch(/among 5 nodes and among 500/);
     expect(titles.at(-1)).toMatch(/every node has the average: 200\.5/);
     await page.getByRole("button", { name: "A crash" }).click();
     await page.getByRole("button", { name: "Next", exact: true }).click();
@@ -165,6 +165,27 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.locator('[data-node="n7"]').click();
     await page.getByRole("slider").fill("0");
     await page.getByText("It has not received the latest update.").waitFor();
+  });
+
+  it("shows a crash at once, and a lost host after its suspicion", async () => {
+    const page = await open("#free");
+    for (const [node, action, command] of [
+      ["n2", "Kill", /run 4s\nkill n2\n/u],
+      ["n5", "Lose its host", /kill n2\nisolate n5\nkill n5\n/u],
+    ] as const) {
+      await page.getByRole("slider").fill("4000");
+      await page.locator(`[data-node="${node}"]`).click();
+      await button(page, action).click();
+      await hasText(page, command);
+    }
+    await page.getByRole("slider").fill("5000");
+    await page.getByTitle("n1 sees n2 dead").click();
+    await page.getByText(/n2 was marked dead: its process crashed/u).waitFor();
+    expect(await page.getByTitle("n1 sees n5 alive").count()).toBe(1);
+    expect(await page.locator('[data-node="n5"]').textContent()).toContain("lost host");
+    await page.getByRole("slider").fill("20000");
+    await page.getByTitle("n1 sees n5 dead").click();
+    await page.getByText(/n5 was marked dead: (?:suspected by|n\d declared it dead)/u).waitFor();
   });
 
   it("slows a node's line and restores it, with the keyboard alone", async () => {
@@ -329,6 +350,8 @@ describe.skipIf(lacksChromium)("the playground", () => {
     for (const [name, command, after = name] of [
       ["Kill", /kill n1/u, "Start again"],
       ["Start again", /restart n1/u, "Kill"],
+      ["Lose its host", /isolate n1\nkill n1/u],
+      ["Start again", /repair n1\nrestart n1/u, "Kill"],
       ["Pause", /pause n1/u, "Resume"],
       ["Resume", /resume n1/u, "Pause"],
       ["Cut off", /isolate n1/u],
@@ -339,7 +362,7 @@ describe.skipIf(lacksChromium)("the playground", () => {
       ["Lose 30 % of packets", /loss 30%/u],
       ["Lose none", /loss 0%/u],
     ] as const) {
-      await tabTo(page, name);
+      await tabTo(page, name, name === "Start again" ? "Shift+Tab" : "Tab");
       await page.keyboard.press("Enter");
       await hasText(page, command);
       expect(await focusOf(page)).toBe(after);
@@ -388,7 +411,7 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.waitForURL(/#flap\/1$/u);
     expect(await focusOf(page)).toBe("Back");
     for (const [from, to, focus] of [
-      ["#crash/99", "pause", "Next"],
+      ["#crash/99", "host", "Next"],
       ["#flap/99", "load", "Next chapter"],
       ["#load", "fanout", "Next"],
       ["#average/99", "at=", "Try it yourself."],

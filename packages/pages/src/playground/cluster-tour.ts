@@ -1,8 +1,9 @@
 /**
- * The chapters on membership: a crash, a pause, a partition, a flapping member.
+ * The chapters on membership: a crash, a lost host, a pause, a partition, a flapping member.
  * @module
  */
 import type { Chapter, Frame } from "./chapter.ts";
+import { loseHost } from "./lost-host.ts";
 import type { ClusterRun, ScenarioView } from "./run-cluster.ts";
 
 interface ClusterChapter {
@@ -71,7 +72,7 @@ run 10s`,
       {
         at: DOWN_AT + 10,
         title: `${VICTIM} crashes.`,
-        text: "The crashed node cannot inform the others, so they still see it as alive. Each row of the table shows the view of one node.",
+        text: "The crashed node cannot inform the others, so they still see it as alive. Each row of the table shows the view of one node. In this chapter, the nodes rely on pings alone.",
       },
       {
         at: (asks?.at ?? 0) + 60,
@@ -92,6 +93,57 @@ run 10s`,
         at: (dead.at(-1)?.at ?? 0) + 10,
         title: `All ${dead.length} other nodes know, ${seconds((dead.at(-1)?.at ?? 0) - DOWN_AT)} after the crash.`,
         text: "Each node that receives an update forwards it a few times. That is gossip: the update soon reaches all nodes, and no node has much work to do.",
+      },
+    ];
+  },
+};
+
+const CRASHED = "n2";
+const LOST = "n5";
+
+const host: ClusterChapter = {
+  id: "host",
+  name: "A lost host",
+  scenario: `cluster n1..n6 preset=local indirectChecks=3 seed=7 latency=20ms watches=true
+run 2s
+kill ${CRASHED}
+${loseHost(LOST)}
+run 8s`,
+  frames: (run) => {
+    const asks = run.packets.find(({ kind }) => kind === "witnessRequest");
+    const crashKnownAt = reportsOf(run, "dead", CRASHED).at(-1)?.at ?? 0;
+    const [suspected] = reportsOf(run, "suspect", LOST);
+    const lossKnownAt = reportsOf(run, "dead", LOST).at(-1)?.at ?? 0;
+    return [
+      {
+        at: 1000,
+        title: "Pings take seconds to find a crash. The operating system knows at once.",
+        text: "By default, each hearsay node also keeps an idle TCP connection to two other nodes. Such a connection is called a watch.",
+      },
+      {
+        at: DOWN_AT + 10,
+        title: `The process of ${CRASHED} crashes, and ${LOST} loses its whole host.`,
+        text: `The kernel of ${CRASHED} still runs, and closes the connections of the process. The host of ${LOST} has lost power, and sends nothing.`,
+      },
+      {
+        at: (asks?.at ?? 0) + 60,
+        title: `${asks?.from} sees its watch on ${CRASHED} end, and asks for witnesses.`,
+        text: `One node's view is not enough, because a firewall could mislead that node. So other nodes also ping ${CRASHED} and connect to it. Their connections are refused.`,
+      },
+      {
+        at: crashKnownAt + 10,
+        title: `After ${seconds(crashKnownAt - DOWN_AT)}, all nodes know that ${CRASHED} has crashed.`,
+        text: `Each node forwards the verdict immediately. But no watch on ${LOST} has ended, so all nodes still see ${LOST} as alive.`,
+      },
+      {
+        at: (suspected?.at ?? 0) + 60,
+        title: `${LOST} answers no pings, so ${suspected?.node} suspects it.`,
+        text: "A lost host looks the same as a short outage of the network, so the node gets the whole time to refute the suspicion.",
+      },
+      {
+        at: lossKnownAt + 10,
+        title: `The lost host took ${seconds(lossKnownAt - DOWN_AT)} to detect, and the crash ${seconds(crashKnownAt - DOWN_AT)}.`,
+        text: `Select a cell in the columns of ${CRASHED} and ${LOST} to compare the reasons.`,
       },
     ];
   },
@@ -121,8 +173,8 @@ run 6s`,
       },
       {
         at: (suspected[0]?.at ?? 0) + 60,
-        title: `${suspected[0]?.node} suspects ${VICTIM}, as after a crash.`,
-        text: "From outside, a paused node looks the same as a dead node.",
+        title: `${suspected[0]?.node} suspects ${VICTIM}, as if its host were lost.`,
+        text: "A paused node answers no pings, and closes no connection.",
       },
       {
         // At this time, the refutation has not yet reached the other nodes.
@@ -221,7 +273,7 @@ run 3m`,
   },
 };
 
-export const CLUSTER_CHAPTERS: readonly Chapter[] = [crash, pause, cut, flap].map(
+export const CLUSTER_CHAPTERS: readonly Chapter[] = [crash, host, pause, cut, flap].map(
   ({ id, name, scenario, frames }) => ({
     id,
     name,

@@ -2,6 +2,7 @@
  * The commands that the buttons of free play offer at one time of a run.
  * @module
  */
+import { loseHost } from "./lost-host.ts";
 import { momentOf } from "./moment.ts";
 import { halvesText, listText, numberedNames } from "./node-lists.ts";
 import type { Run } from "./run.ts";
@@ -33,15 +34,17 @@ export function nodeActions(run: Run, at: number, node: string): readonly Action
     const publish = { label: "Publish", command: `publish ${node}`, obstacle: obstacle ?? wait };
     return moment?.values === undefined ? [publish, kill] : [kill];
   }
-  const { added, down, paused, limited } = momentOf(run, at);
+  const { added, down, lost, paused, limited } = momentOf(run, at);
   const others = added.filter((name) => name !== node);
   const absent = added.includes(node) ? undefined : `${node} is added later in the scenario.`;
   const dead = down.has(node) ? `${node} is dead. Start it again first.` : undefined;
   const obstacle = absent ?? tooFewNodes(added);
+  const restart = `${lost.has(node) ? `repair ${node}\n` : ""}restart ${node} with memory`;
   return [
     down.has(node)
-      ? { label: "Start again", command: `restart ${node} with memory` }
+      ? { label: "Start again", command: restart }
       : { label: "Kill", command: `kill ${node}`, obstacle: absent },
+    { label: "Lose its host", command: loseHost(node), obstacle: obstacle ?? dead },
     paused.has(node)
       ? { label: "Resume", command: `resume ${node}` }
       : { label: "Pause", command: `pause ${node}`, obstacle: absent ?? dead },

@@ -4,6 +4,7 @@
  * @module
  */
 import type { MemberState } from "../parts/cluster-sentence.ts";
+import { lostHosts } from "./lost-host.ts";
 import { NO_NETWORK } from "./network-state.ts";
 import type { NetworkState } from "./network-state.ts";
 import type { ScenarioPacket, ClusterRun, ScenarioView } from "./run-cluster.ts";
@@ -18,6 +19,8 @@ export interface Moment extends Pick<NetworkState, "lossPercent" | "delayMs"> {
   /** The nodes that the scenario has added so far. */
   readonly added: readonly string[];
   readonly down: ReadonlySet<string>;
+  /** The nodes that are down because their hosts are lost. */
+  readonly lost: ReadonlySet<string>;
   readonly paused: ReadonlySet<string>;
   readonly limited: ReadonlySet<string>;
   readonly degraded: ReadonlySet<string>;
@@ -43,6 +46,7 @@ export function momentOf(run: ClusterRun, at: number): Moment {
     delayMs,
     added: run.names.slice(0, mark?.size),
     down: new Set(mark?.down),
+    lost: lostHosts(marks, at),
     paused: new Set(mark?.paused),
     limited: new Set(limited),
     degraded: new Set(degraded?.filter((name) => !mark?.down.includes(name))),

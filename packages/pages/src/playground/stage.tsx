@@ -21,10 +21,10 @@ const MAX_PACKETS = 1000;
 const MAX_LARGE = 100;
 
 /**
- * The messages that occur only in indirect probes. Updates are not distinguished, because all
+ * The messages that occur only in indirect probes and between witnesses. Updates are not distinguished, because all
  * packets carry them.
  */
-const ASKS = new Set(["indirectPing", "nack"]);
+const ASKS = new Set(["indirectPing", "nack", "witnessRequest", "testimony"]);
 
 /** The kinds of packets that the picture distinguishes. */
 const LINES = [
@@ -46,7 +46,7 @@ export interface StageProps {
 }
 
 export function Stage({ names, moment, at, chosen, views }: StageProps) {
-  const { down, paused, degraded, limited } = moment;
+  const { down, lost, paused, degraded, limited } = moment;
   const { places, size } = useMemo(
     () => ringPlaces(names, [WIDTH / 2, HEIGHT / 2], RADIUS),
     [names],
@@ -59,6 +59,7 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
     ["is-limited", "has a slow line", limited],
   ] as const;
   const facts = signs.flatMap(([, text, nodes]) => [...nodes].map((name) => `${name} ${text}`));
+  for (const name of lost) facts.push(`${name} has lost its host`);
   const label = [`${names.length} nodes`, ...facts].join("; ");
   return (
     <figure class={views ? "crowd opinions" : "crowd"}>
@@ -81,6 +82,9 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
                   <circle r={size + 4} />
                   {isNamed && <text y={y < HEIGHT / 2 ? size + 20 : -size - 10}>degraded</text>}
                 </g>
+              )}
+              {lost.has(name) && isNamed && (
+                <text y={y < HEIGHT / 2 ? size + 20 : -size - 10}>lost host</text>
               )}
               {limited.has(name) && (
                 <g class="limited">

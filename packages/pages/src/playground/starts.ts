@@ -4,7 +4,8 @@
  */
 import { commandLines } from "./scenario-lines.ts";
 
-export const FIRST_SCENARIO = "cluster n1..n6 preset=local seed=7 latency=20ms\nrun 20s";
+export const FIRST_SCENARIO =
+  "cluster n1..n6 preset=local seed=7 latency=20ms watches=true\nrun 20s";
 
 export const STARTS: readonly (readonly [protocol: string, scenario: string])[] = [
   ["Membership", FIRST_SCENARIO],

@@ -42,6 +42,23 @@ it("shows the flapping member as dead, degraded and recovered", () => {
   expect(run.file).toMatch(/^n4 +alive .* degraded/mu);
 });
 
+it("shows a crash within a second, and a lost host only after its suspicion", () => {
+  const { choices, frames } = CHAPTERS.find(({ id }) => id === "host")!;
+  const [run, explain] = runCluster(choices[0]!.scenario);
+  const [, , , crashKnown = 0, suspected = 0, lossKnown = 0] = frames(run).map(({ at }) => at);
+  const seen = (about: string, at: number): unknown[] => {
+    const views = viewsOf(run, about, at);
+    return [...new Set(["n1", "n3", "n4", "n6"].map((observer) => views.get(observer)))];
+  };
+  expect(crashKnown).toBeLessThan(3000);
+  expect([seen("n2", crashKnown), seen("n5", crashKnown)]).toEqual([["dead"], ["alive"]]);
+  expect(seen("n5", suspected)).toContain("suspect");
+  expect(lossKnown - suspected).toBeGreaterThan(2900);
+  expect(seen("n5", lossKnown)).toEqual(["dead"]);
+  expect(explain(lossKnown, "n1", "n2").join()).toContain("its process crashed");
+  expect(explain(lossKnown, "n1", "n5").join()).not.toContain("crashed");
+});
+
 it.each(STARTS)("has a scenario to begin with that runs: %s", (_, scenario) => {
   expect(runText(scenario).endsAt).toBeGreaterThan(0);
 });
