@@ -19,3 +19,10 @@ it("silences the node's process warning, but never waives the secret that discov
   expect(optionsOf({ discovery: "dns:app" }).secret).toBeUndefined();
   expect(optionsOf({ database: "postgres://db/app" }).secret).toBeUndefined();
 });
+
+it("turns watches off, and keeps the membership options of Serf's flags", () => {
+  expect(optionsOf({}).membership).toEqual({});
+  expect(optionsOf({ watches: "true" }).membership).toEqual({});
+  const flags = { watches: "false", [SERF_FLAGS]: ["broadcast-timeout=2s"] };
+  expect(optionsOf(flags).membership).toMatchObject({ watches: false, leaveTimeoutMs: 2000 });
+});

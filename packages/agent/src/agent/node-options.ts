@@ -57,7 +57,10 @@ export function nodeOptions(
       ownPortFirst: file?.node !== undefined,
       coordinates: settings.coordinates || settings.rpcAddr !== undefined,
     },
-    membership: file?.node?.membership ?? {},
+    membership: {
+      ...file?.node?.membership,
+      ...(settings.watches === false && { watches: false }),
+    },
     // `checkOpenPorts` has already decided whether gossip may be plain. With discovery, the node
     // requires a secret also of an agent that has Serf's flags.
     secret: secret ?? (keys.length === 0 && usesDiscovery(settings) ? undefined : false),

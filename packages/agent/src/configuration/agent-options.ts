@@ -222,6 +222,13 @@ export const AGENT_OPTIONS = [
       "give up work while the agent's network or event loop keeps failing (default: true)",
   },
   {
+    key: "watches",
+    flags: "--watches <true|false>",
+    variable: "HEARSAY_WATCHES",
+    description:
+      "keep idle connections to a few members, so that a crashed process is known within a second (default: true)",
+  },
+  {
     key: "maxPacketBytes",
     flags: "--max-packet-bytes <count>",
     variable: "HEARSAY_MAX_PACKET_BYTES",

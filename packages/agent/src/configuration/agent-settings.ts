@@ -135,6 +135,7 @@ const AGENT_FIELDS = {
   compress: off,
   tcpOnly: off,
   degradation: atMostOne(ON_OFF),
+  watches: atMostOne(ON_OFF),
   maxPacketBytes: atMostOne(wholeNumber(PACKET_BYTES)),
   http: one(API_ADDRESS, DEFAULT_API),
   httpToken: atMostOne(textThat(TOKEN_RULE, isToken)),
