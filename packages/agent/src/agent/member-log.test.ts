@@ -21,7 +21,11 @@ const DEAD: Reason = {
 
 function scene() {
   const lines: string[] = [];
-  const write = (level: string) => (_: object, text: string) => void lines.push(`${level} ${text}`);
+  const fields: object[] = [];
+  const write = (level: string) => (about: object, text: string) => {
+    lines.push(`${level} ${text}`);
+    fields.push(about);
+  };
   const log = new MemberLog({ info: write("info"), warn: write("warn") });
   const emitter = new Emitter<HearsayEvent>((error) => {
     throw error;
@@ -32,7 +36,10 @@ function scene() {
     const self = isSelf && { isSelf };
     emitter.emit({ type, member: memberView(name), reason, at: 0 as Instant, ...self });
   };
-  return { lines, log, change };
+  const changeFor = (type: "update" | "fail", reason: Reason): void => {
+    emitter.emit({ type, member: memberView("b"), reason, at: 0 as Instant });
+  };
+  return { lines, fields, log, change, changeFor };
 }
 
 it("logs each change of another member, a death with what to do", () => {
@@ -70,6 +77,29 @@ it("logs a member that comes and goes once a minute, with its latest state", () 
   vi.advanceTimersByTime(120_000);
   expect(vi.getTimerCount()).toBe(0);
   expect(lines).toHaveLength(6);
+});
+
+it("logs a crash with its witnesses", () => {
+  const { lines, fields, changeFor } = scene();
+  changeFor("fail", { type: "crashed", by: "a", witnesses: ["a", "c", "d"] });
+  expect(lines).toEqual([
+    expect.stringMatching(/^warn b died: its process crashed: .* a, c, d .* restart it\./u),
+  ]);
+  expect(fields).toMatchObject([{ member: "b", reason: "crashed", witnesses: ["a", "c", "d"] }]);
+});
+
+it("logs restarts, a crash loop once a minute, and no change of tags", () => {
+  const { lines, changeFor } = scene();
+  changeFor("update", { type: "tagsSet" });
+  expect(lines).toEqual([]);
+  for (let i = 0; i < 10; i++) changeFor("update", { type: "restarted" });
+  vi.advanceTimersByTime(60_000);
+  const restarted = "info b restarted: a new process has taken its name";
+  expect(lines).toEqual([
+    restarted,
+    restarted,
+    expect.stringMatching(/^info b restarted, after 8 changes in the last minute/u),
+  ]);
 });
 
 it("leaves no timer behind", () => {

@@ -1,8 +1,8 @@
 /**
- * Logs the joins, leaves and failures of members.
+ * Logs the joins, restarts, leaves and failures of members.
  *
- *     join, leave, fail ─┬─ first of its kind within a minute ─▶ logged immediately
- *                        └─ repeated ─▶ counted ─▶ one line with the latest state after the minute
+ *     a change ─┬─ first of its kind within a minute ─▶ logged immediately
+ *               └─ repeated ─▶ counted ─▶ one line with the latest state after the minute
  *
  * @module
  */
@@ -12,7 +12,10 @@ import { reasonText, REPORT_INTERVAL_MS } from "hearsay/internal";
 /** After its first changes, a flapping member gets one log line per this interval. */
 const REPEAT_MS = REPORT_INTERVAL_MS;
 
-const CHANGES = ["join", "leave", "fail"] as const;
+const CHANGES = ["join", "update", "leave", "fail"] as const;
+
+/** The only `update` that is logged is a restart. */
+const VERBS = { join: "joined", update: "restarted", leave: "left", fail: "died" } as const;
 
 type Change = Extract<HearsayEvent, { type: (typeof CHANGES)[number] }>;
 
@@ -41,6 +44,7 @@ export class MemberLog {
   follow(node: Pick<HearsayNode, "on">): void {
     for (const type of CHANGES) {
       node.on(type, (change) => {
+        if (type === "update" && change.reason.type !== "restarted") return;
         if (change.isSelf !== true) this.#take(change);
       });
     }
@@ -89,10 +93,12 @@ export class MemberLog {
 
   #write({ type, member, reason }: Change, more = ""): void {
     const { name, address } = member;
-    const about = { member: name, address };
+    const witnesses = reason.type === "crashed" && { witnesses: reason.witnesses };
+    const about = { member: name, address, reason: reason.type, ...witnesses };
     const why = reason.type === "left" ? "" : `: ${reasonText(reason)}`;
-    if (type === "fail") this.#logger.warn(about, `${name} died${more}${why}. ${REMEDY}`);
-    else this.#logger.info(about, `${name} ${type === "join" ? "joined" : "left"}${more}${why}`);
+    const line = `${name} ${VERBS[type]}${more}${why}`;
+    if (type === "fail") this.#logger.warn(about, `${line}. ${REMEDY}`);
+    else this.#logger.info(about, line);
   }
 }
 

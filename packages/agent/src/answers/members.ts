@@ -4,7 +4,15 @@
  */
 import * as z from "zod";
 
-export const reasonSchema = z.object({ type: z.string(), text: z.string() });
+export const reasonSchema = z.object({
+  type: z.string(),
+  text: z.string(),
+  /**
+   * Only for the type `crashed`: the members that could not reach the member, starting with the
+   * member whose watch has ended.
+   */
+  witnesses: z.array(z.string()).optional(),
+});
 
 export const memberSchema = z.object({
   name: z.string(),

@@ -5,6 +5,7 @@
  */
 import type { HearsayNode } from "hearsay";
 import { latestHalts } from "../http/routes/coordination/latest-halts.ts";
+import { EventCounts } from "../http/routes/event-counts.ts";
 import { gossipFamilies, LABEL_NAMES, nodeFamilies } from "../http/routes/metrics.ts";
 import type { Family } from "../http/routes/metrics.ts";
 import type { ObservedGossip } from "./observed-gossip.ts";
@@ -121,11 +122,9 @@ function readerOf(node: HearsayNode | ObservedGossip): () => ReadonlyMap<string,
 }
 
 function memberReaderOf(node: HearsayNode): () => readonly Family[] {
-  const events = new Map<string, number>();
+  const events = new EventCounts();
   void (async () => {
-    for await (const { type } of node.events({}, { isPassive: true })) {
-      events.set(type, (events.get(type) ?? 0) + 1);
-    }
+    for await (const event of node.events({}, { isPassive: true })) events.add(event);
   })();
   const halts = latestHalts(node);
   return () => {

@@ -134,7 +134,7 @@ export function createApi(node: ApiNode, options: ApiOptions = {}): Api {
   void ring.fill(node.events({ maxEvents: EVENT_RING }));
   const history = new DayHistory(node.name, performance.now());
   void history.fill(node.events({ maxEvents: EVENT_RING }));
-  const doctor = new SharedDoctor(node, ring.counts);
+  const doctor = new SharedDoctor(node, ring.counts.byType);
   const { readyMembers = 1, whyNotReady } = options;
   const routes: Route[] = [
     ...agentRoutes(node, { ring, slots, requests, readyMembers, whyNotReady }),

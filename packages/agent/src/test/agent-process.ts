@@ -24,3 +24,12 @@ export async function startAgent(
 export function sees({ http }: Ready, name: string, state: string): Promise<void> {
   return until(async () => expect((await memberStates(http))[name]).toBe(state));
 }
+
+/** Waits until one of two agents watches the other, so that a kill is detected as a crash. */
+export async function watches({ http }: Ready): Promise<void> {
+  const stats = async (): Promise<unknown> => (await fetch(`http://${http}/v1/stats`)).json();
+  await expect.poll(stats).toMatchObject({ streams: 2, links: 0 });
+  // A watch counts only after its ping is answered. The examination's pings are answered later.
+  const examination = await fetch(`http://${http}/v1/examination`, { method: "POST" });
+  expect(examination.status, await examination.text()).toBe(200);
+}

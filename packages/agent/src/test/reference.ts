@@ -13,6 +13,7 @@ import { CLIENT_OPTIONS } from "../configuration/options.ts";
 import { createGossip } from "hearsay/gossip";
 import { createApi } from "../http/api.ts";
 import { statusOf } from "../http/server/errors.ts";
+import { EventCounts } from "../http/routes/event-counts.ts";
 import { gossipFamilies, metricsText } from "../http/routes/metrics.ts";
 import { openApiDocument } from "../http/openapi.ts";
 import type { RouteErrorCode } from "../http/server/route.ts";
@@ -175,7 +176,7 @@ async function routeSections(): Promise<string[]> {
 }
 
 function metricsTable(): string {
-  const events = new Map([["join", 1]]);
+  const events = new EventCounts();
   const requests = new Map([[200, 1]]);
   const figures = {
     stats: FAKE_STATS,

@@ -32,7 +32,8 @@ const LABELS: Readonly<Record<ShownType, readonly [label: string, tone: Tone]>> 
 
 /** Whether the event appears in the list of latest events. */
 export function isShown(event: EventJson): boolean {
-  return event.type === "trouble" || (event.type !== "update" && event.type in LABELS);
+  if (event.type === "update") return event.reason.type === "restarted";
+  return event.type === "trouble" || event.type in LABELS;
 }
 
 /**
@@ -51,8 +52,8 @@ export function eventEntry(event: EventJson): TimeLineEntry {
 }
 
 /**
- * Creates entries for the state changes of one member, and for the probes and confirmations that
- * preceded them. The entries omit the member's name.
+ * Creates entries for the state changes of one member, and for the probes, confirmations and
+ * witnesses that preceded them. The entries omit the member's name.
  */
 export function changeEntries(history: ExplanationJson["history"]): TimeLineEntry[] {
   return history.flatMap(({ type, at, reason, steps }, i): TimeLineEntry[] => {
@@ -60,8 +61,8 @@ export function changeEntries(history: ExplanationJson["history"]): TimeLineEntr
     const own = type === "join" && i > 0 ? "came back" : label.replace(/^is /u, "");
     const text = own.charAt(0).toUpperCase() + own.slice(1);
     const change = { at: Date.parse(at), tone, text };
-    // If the steps include a probe, omit the reason, because it would only repeat the steps.
-    const hasProbe = steps.some((step) => step.type === "probe");
+    // The reason for a suspicion would only repeat its steps.
+    const isExplained = type === "suspect" && steps.length > 0;
     return [
       ...steps.map((step): TimeLineEntry => {
         return {
@@ -70,7 +71,7 @@ export function changeEntries(history: ExplanationJson["history"]): TimeLineEntr
           detail: step.text,
         };
       }),
-      hasProbe ? change : { ...change, detail: reason.text },
+      isExplained ? change : { ...change, detail: reason.text },
     ];
   });
 }
@@ -78,5 +79,6 @@ export function changeEntries(history: ExplanationJson["history"]): TimeLineEntr
 function labelOf(type: string, reason: string | undefined): readonly [label: string, tone: Tone] {
   // A refutation is not a problem, because the gossip may only have been outdated.
   if (reason === "refuting") return ["refuted gossip about itself", "calm"];
+  if (reason === "restarted") return ["restarted", "suspect"];
   return LABELS[type as ShownType] ?? [type, "calm"];
 }

@@ -17,6 +17,8 @@ const OF_MANY: Readonly<Partial<Record<EventJson["type"], string>>> = {
   join: "joined",
   suspect: "became suspect",
   alive: "are alive again",
+  // Restarts are the only updates that the list shows.
+  update: "restarted",
   leave: "left",
   fail: "died",
   udpBlocked: "answer over TCP, but not over UDP",

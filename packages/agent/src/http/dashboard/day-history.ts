@@ -39,7 +39,7 @@ export interface LatestEvent {
   readonly seenAt: number;
 }
 
-/** The event types that the history keeps. Tag changes and application messages are left out. */
+/** The history keeps these event types, and restarts. It omits tag changes and messages. */
 const KEPT_TYPES: ReadonlySet<HearsayEvent["type"]> = new Set([
   "join",
   "suspect",
@@ -93,7 +93,8 @@ export class DayHistory {
   }
 
   note(event: HearsayEvent, now: number): void {
-    if (!KEPT_TYPES.has(event.type)) return;
+    const isRestart = event.type === "update" && event.reason.type === "restarted";
+    if (!isRestart && !KEPT_TYPES.has(event.type)) return;
     this.#latest.push({ event, seenAt: now });
     if (this.#latest.length > LATEST_EVENTS) this.#latest.shift();
     if (event.type !== "join" && event.type !== "fail" && event.type !== "leave") return;

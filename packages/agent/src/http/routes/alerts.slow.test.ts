@@ -6,6 +6,7 @@ import { createGossip } from "hearsay/gossip";
 import { expect, test } from "vitest";
 import { lacksProgram } from "../../../../../scripts/gate.mjs";
 import { FAKE_HALT, FAKE_STATS } from "../../test/fake-node.ts";
+import { EventCounts } from "./event-counts.ts";
 import { gossipMetricsText, metricsText } from "./metrics.ts";
 
 const folder = fileURLToPath(new URL("../../../../../deploy/prometheus/", import.meta.url));
@@ -17,7 +18,13 @@ test("a new agent or gossip node has each counter and label that the rules name"
     capacities: [{ kind: "maps", used: 1, limit: 1024 }],
     replicasBehind: [{ name: "users", reason: "loading" as const }],
   };
-  const started = { stats, localHealth: 0, name: "a", events: new Map(), requests: new Map() };
+  const started = {
+    stats,
+    localHealth: 0,
+    name: "a",
+    events: new EventCounts(),
+    requests: new Map(),
+  };
   const samples = metricsText({ ...started, eventStreams: 0, halts: [FAKE_HALT] }).split("\n");
   samples.push(...gossipMetricsText(createGossip()).split("\n"));
   const rules = readFileSync(`${folder}hearsay-alerts.yaml`, "utf8");

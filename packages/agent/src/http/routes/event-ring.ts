@@ -13,6 +13,7 @@
  */
 import type { HearsayEvent } from "hearsay";
 import type { EventJson } from "../../answers/events.ts";
+import { EventCounts } from "./event-counts.ts";
 import { eventJson } from "./event-json.ts";
 import { frame, longFrame } from "../server/event-stream.ts";
 import type { Listed, LongText } from "../server/json-pieces.ts";
@@ -54,8 +55,8 @@ export class EventRing {
   readonly #maxEvents: number;
   readonly #maxBytes: number;
   readonly #entries: Entry[] = [];
-  /** The total number of events of each type so far. */
-  readonly counts: Map<string, number> = new Map();
+  /** Counts all events so far, including those that the ring has dropped. */
+  readonly counts: EventCounts = new EventCounts();
   #bytes = 0;
   /** The number of the newest event. Numbering starts at 1. */
   #newest = 0;
@@ -124,7 +125,7 @@ export class EventRing {
     this.#entries.push(entry);
     this.#newest++;
     this.#bytes += entry.bytes;
-    this.counts.set(event.type, (this.counts.get(event.type) ?? 0) + 1);
+    this.counts.add(event);
     while (this.#entries.length > this.#maxEvents || this.#bytes > this.#maxBytes) {
       this.#bytes -= this.#entries.shift()?.bytes ?? 0;
     }

@@ -70,7 +70,7 @@ export function explanationJson(
     name,
     observer,
     member: member === undefined ? null : memberJson(member),
-    history: history.map(changeJson),
+    history: history.map((entry, i) => changeJson(entry, history[i - 1])),
     suspicion: suspicionJson(explanation.suspicion),
     lost: lostJson(explanation.lost),
     forgottenUpTo: forgottenUpTo ?? null,
@@ -79,7 +79,10 @@ export function explanationJson(
   };
 }
 
-function changeJson(entry: HistoryEntry): ExplanationJson["history"][number] {
+function changeJson(
+  entry: HistoryEntry,
+  previous: HistoryEntry | undefined,
+): ExplanationJson["history"][number] {
   const { type, state, incarnation, address, reason } = entry;
   return {
     type,
@@ -88,7 +91,7 @@ function changeJson(entry: HistoryEntry): ExplanationJson["history"][number] {
     incarnation,
     address,
     reason: reasonJson(reason),
-    steps: stepsTo(reason),
+    steps: stepsTo(reason, previous?.reason),
   };
 }
 

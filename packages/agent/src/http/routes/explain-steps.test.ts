@@ -48,3 +48,14 @@ it("lists confirmations, and nothing for a gossiped update", () => {
   const from = { via: "gossip", address: "127.0.0.1:1" as Address, name: "b" } as const;
   expect(stepsTo({ type: "accused", by: "b", from })).toEqual([]);
 });
+
+it("lists the watch and the witnesses of a crash once", () => {
+  const crashed = { type: "crashed", by: "a", witnesses: ["a", "c", "d"] } as const;
+  const steps = [
+    { type: "watch", at: null, text: "The connection from a to it ended." },
+    { type: "witnesses", at: null, text: "a, c and d could not reach it." },
+  ];
+  expect(stepsTo(crashed)).toEqual(steps);
+  expect(stepsTo(crashed, PROBE)).toEqual(steps);
+  expect(stepsTo(crashed, crashed)).toEqual([]);
+});

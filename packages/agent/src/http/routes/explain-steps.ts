@@ -1,6 +1,6 @@
 /**
- * The steps that led to a change in a member's state: direct probes, indirect probes and
- * confirmations.
+ * The steps that led to a change in a member's state: direct probes, indirect probes,
+ * confirmations, and the watch and the witnesses of a crash.
  *
  *     13:58:51   This node pinged it, and got no answer within 0.5 s.
  *     13:58:52   This node asked web-2 and db-1 to ping it: 2 of 2 reported that …
@@ -14,7 +14,7 @@ import * as z from "zod";
 import { wallClock } from "./member-json.ts";
 
 export const stepSchema = z.object({
-  type: z.enum(["probe", "relay", "tcp", "confirmation"]),
+  type: z.enum(["probe", "relay", "tcp", "confirmation", "watch", "witnesses"]),
   /** The time of the step, or `null` if the node does not record that time. */
   at: z.iso.datetime().nullable(),
   text: z.string(),
@@ -30,17 +30,28 @@ const TCP_TEXTS: Readonly<Record<string, string>> = {
 
 /**
  * Returns the steps, oldest first. The list is empty if the node only learned of the change from
- * another member.
+ * another member's gossip.
+ * @param previous the reason of the member's previous change
  */
-export function stepsTo(reason: Reason): StepJson[] {
+export function stepsTo(reason: Reason, previous?: Reason): StepJson[] {
   switch (reason.type) {
     case "probeFailed":
       return probeSteps(reason);
     case "suspicionExpired":
       return confirmationSteps(reason.confirmedBy);
+    case "crashed":
+      // One verdict causes both the suspicion and the death, so its steps are listed once.
+      return previous?.type === "crashed" ? [] : crashSteps(reason);
     default:
       return [];
   }
+}
+
+function crashSteps({ by, witnesses }: Extract<Reason, { type: "crashed" }>): StepJson[] {
+  return [
+    { type: "watch", at: null, text: `The connection from ${by} to it ended.` },
+    { type: "witnesses", at: null, text: `${listed(witnesses)} could not reach it.` },
+  ];
 }
 
 function confirmationSteps(names: readonly string[]): StepJson[] {

@@ -10,6 +10,7 @@ import { around, VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { lacksProgram, sized } from "../../../../../scripts/gate.mjs";
 import { PagedList } from "../../../../simulator/src/test/paged-list.ts";
+import { EventCounts } from "./event-counts.ts";
 import { gossipFamilies, nodeFamilies } from "./metrics.ts";
 import type { Family } from "./metrics.ts";
 
@@ -90,7 +91,12 @@ class Monitor {
 
   #scrape(node: HearsayNode): void {
     const localHealth = node.explain(node.name)?.localHealth ?? 0;
-    const figures = { stats: node.stats(), name: node.name, localHealth, events: new Map() };
+    const figures = {
+      stats: node.stats(),
+      name: node.name,
+      localHealth,
+      events: new EventCounts(),
+    };
     this.#record(node.name, nodeFamilies(figures));
   }
 

@@ -24,7 +24,8 @@ export function memberJson(member: MemberView): MemberJson {
 }
 
 export function reasonJson(reason: Reason): z.output<typeof reasonSchema> {
-  return { type: reason.type, text: reasonText(reason) };
+  const json = { type: reason.type, text: reasonText(reason) };
+  return reason.type === "crashed" ? { ...json, witnesses: [...reason.witnesses] } : json;
 }
 
 /**

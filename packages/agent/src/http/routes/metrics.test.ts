@@ -1,10 +1,12 @@
 import { expect, it } from "vitest";
 import { FAKE_HALT, FAKE_STATS, FakeNode } from "../../test/fake-node.ts";
 import { createApi } from "../api.ts";
+import { EventCounts } from "./event-counts.ts";
 import { metricsText } from "./metrics.ts";
 
 function text(name = "a"): string {
-  const events = new Map([["join", 4]]);
+  const events = new EventCounts();
+  events.byType.set("join", 4);
   const requests = new Map([
     [200, 9],
     [404, 1],
@@ -42,7 +44,10 @@ it("metrics have conventional names, units and types", () => {
     'hearsay_drops_total{reason="malformed"} 1',
     // Prometheus sees no increase from nothing to 1.
     'hearsay_drops_total{reason="tooManyMembers"} 0',
+    'hearsay_drops_total{reason="tooManyWatches"} 0',
     'hearsay_events_total{type="conflict"} 0',
+    'hearsay_member_failures_total{reason="crashed"} 0',
+    "hearsay_member_restarts_total 0",
     'hearsay_http_requests_total{code="500"} 0',
     'hearsay_queue_bytes{tenant="membership"} 74',
     "hearsay_worst_lateness_seconds 0.0125",

@@ -5,6 +5,7 @@
  */
 import type { HearsayStats, ReportedHalt } from "hearsay";
 import type { GossipNode, GossipStats } from "hearsay/gossip";
+import type { EventCounts } from "./event-counts.ts";
 import { NO_TROUBLES } from "./trouble-codes.ts";
 
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -14,8 +15,7 @@ export interface AgentFigures {
   /** Lifeguard's local health score, which is 0 for a node that considers itself healthy. */
   readonly localHealth: number;
   readonly name: string;
-  /** The number of node events so far, by type. */
-  readonly events: ReadonlyMap<string, number>;
+  readonly events: EventCounts;
   /** The number of requests so far, by response status. */
   readonly requests: ReadonlyMap<number, number>;
   /** The number of open event streams. */
@@ -39,10 +39,13 @@ const NO_EVENTS = zeros(
   "udpBlocked",
   "trouble",
 );
+const NO_FAILURES = zeros("crashed", "exited", "suspicionExpired", "declaredDead");
 const NO_DROPS = zeros(
   "tooManyMembers",
   "tooManyStreams",
   "tooManyExchanges",
+  "tooManyWatches",
+  "tooManyWitnessRequests",
   "sendsInFlight",
   "linkBacklogFull",
   "nameConflict",
@@ -343,8 +346,19 @@ function membershipOf({ stats, localHealth, name, events }: NodeFigures): readon
     ),
     counters("hearsay_events_total", "Events, by type.", "type", {
       ...NO_EVENTS,
-      ...Object.fromEntries(events),
+      ...Object.fromEntries(events.byType),
     }),
+    counters(
+      "hearsay_member_failures_total",
+      "Members that this node has marked dead, by reason.",
+      "reason",
+      { ...NO_FAILURES, ...Object.fromEntries(events.failures) },
+    ),
+    counter(
+      "hearsay_member_restarts_total",
+      "Members that restarted under their old name before this node marked them dead.",
+      events.restarts,
+    ),
     counter("hearsay_missed_events_total", "Events that slow readers missed.", stats.missedEvents),
     counter(
       "hearsay_snapshots_written_total",
