@@ -125,6 +125,13 @@ export class Namespaces {
     this.#spaces[at] = { name, address };
   }
 
+  /** Lets namespace `at` vanish with its last process, as that of a container does. */
+  release(at: number): void {
+    const { name } = this.#space(at);
+    run(["ip", "netns", "delete", name]);
+    this.#made.splice(this.#made.indexOf(name), 1);
+  }
+
   /**
    * Removes only what was made here. Processes inside should have ended; the error names those that
    * have not.
