@@ -112,7 +112,7 @@ describe.each(["all", "majority", "oldest", "none", { quorum: 2 }] as const)(
 
 describe.each(["all", "majority"] as const)("with %s", (policy) => {
   test.each([..."abcde"])(
-    "the crash or freeze of %s costs at most the detection and 2 s",
+    "the crash or freeze of %s costs at most a suspicion and 2 s",
     async (name) => {
       for (const fault of ["kill", "pause"]) {
         const { cluster, runs, kill } = await start("abcde", { policy });
@@ -120,7 +120,8 @@ describe.each(["all", "majority"] as const)("with %s", (policy) => {
         if (fault === "kill") await kill(name);
         else cluster.pause(name);
         await cluster.until(() => other.member(name)?.state === "dead");
-        await cluster.sleep("2s");
+        // The verdict about a crash comes 5 s sooner than a suspicion ends, but shortens no lease.
+        await cluster.sleep(fault === "kill" && policy === "majority" ? "7s" : "2s");
         expect(runs).toHaveLength(runs[0]!.name === name ? 2 : 1);
         expect(runs.at(-1)!.until).toBeUndefined();
       }

@@ -155,6 +155,9 @@ test("a ring that yields to a rival after a crash keeps the updates that only it
     await all.add("b", "other");
     await all.each("kill", "b");
     await all.each("restart", "a", "b");
+    // An update that precedes the merge of the rivals is part of the reported loss.
+    await Promise.all([all.map("a").ready(), all.map("b").ready()]);
+    await all.cluster.sleep("1s");
     expect(await Promise.all([all.add("a"), all.add("b", "other")])).toEqual([2, 2]);
     expect(all.losses).toEqual(["b foundedApart"]);
   }));

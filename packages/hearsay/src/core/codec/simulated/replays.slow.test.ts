@@ -41,7 +41,8 @@ function site(old: Set<string>) {
         };
       };
       // Only a node that admits peers without the handshake can be misled into the old format.
-      const lenient = { ...options, requireHandshake: false };
+      // Watches would bring a restarted member's tags too soon for the tests of stale tags.
+      const lenient = { ...options, requireHandshake: false, membership: { watches: false } };
       return new HearsayNode(resolveNodeOptions(lenient), { ...own, transport });
     },
   });

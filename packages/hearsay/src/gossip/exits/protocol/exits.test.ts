@@ -1,6 +1,6 @@
 /** When a node asks whether a process has exited, and what it concludes from the evidence. */
 import { describe, expect, test } from "vitest";
-import { NEVER, NO_CHANNELS, NO_PEER } from "../../../core/kernel/index.ts";
+import { NEVER, NO_PEER } from "../../../core/kernel/index.ts";
 import { areRivals, formatProcessId, isDescription, parseProcessId } from "./process-id.ts";
 import { processOf, ScriptedExits, STRANGER } from "./test/scripted-exits.ts";
 
@@ -13,8 +13,8 @@ const introduction = (process: string, incarnation: number) =>
 const anonymous = (process: string) => [{ type: "processExited", peer: NO_PEER, process }];
 
 /** A node with open links to live members, each named by one letter. */
-function linked(names: string, meetsMembers = true): ScriptedExits {
-  const node = new ScriptedExits(meetsMembers).named();
+function linked(names: string, hasDiscovery = true): ScriptedExits {
+  const node = new ScriptedExits(hasDiscovery).named();
   for (const name of names) node.setRow(name).linkUp(name);
   return node;
 }
@@ -90,6 +90,15 @@ describe("a search", () => {
     expect(node.run(1001).targets("send")).toEqual(["b", "b"]);
     expect(node.setRow("a").run(9000).targets("send")).toEqual([]);
     expect(node.machine.deadline).toBe(NEVER);
+  });
+
+  test.for([
+    ["crashed", 29],
+    ["suspicionExpired", 0],
+  ] as const)("continues after a death as %s for %i s", ([type, seconds]) => {
+    const node = linked("ab").suspect("a");
+    node.rows.set("a", { peer: node.peer("a"), incarnation: 1, state: "dead", reason: { type } });
+    expect(node.run(60_000).targets("send")).toHaveLength(seconds);
   });
 
   test("is not postponed by a second suspect", () => {
@@ -251,44 +260,23 @@ describe("a node's own id", () => {
   });
 });
 
-describe("a link for the exchange of ids", () => {
-  test("opens a second after the first join, to members that are still unknown", () => {
-    const node = linked("").up("a").run(500).up("b").up("c").up("d").up("e").linkUp("b");
-    node.peers.setChannels(node.peer("c"), NO_CHANNELS);
-    node.down("d", "failed");
-    expect(node.run(499).effects).toEqual([]);
-    expect([node.run(1).targets("link"), node.machine.deadline]).toEqual([["a", "e"], NEVER]);
-    expect(node.linkDown("a").up("f").run(1000).targets("link")).toEqual(["f"]);
+describe("a watch", () => {
+  const introduced = (node: ScriptedExits, process: string) =>
+    node.setRow("a").signal("watchIntroduced", "a", { process, incarnation: 1 });
+
+  test("introduces a process, and its end starts an inquiry", () => {
+    const node = introduced(linked(""), A).signal("watchEnded", "a");
+    expect(node.run(4).inquiries).toEqual([0, 4]);
+    expect(node.confirm(A).reports).toMatchObject([{ peer: node.peer("a"), process: A }]);
   });
 
-  test("waits for the node's own id, and never opens without discovery", () => {
-    const node = new ScriptedExits().up("a");
-    expect(node.run(5000).effects).toEqual([]);
-    expect(node.named().run(1000).effects).toMatchObject([{ type: "link", at: 6000 }]);
-    expect(linked("", false).up("a").machine.deadline).toBe(NEVER);
+  test("does not replace the process of an open link", () => {
+    expect(introduced(linked("a"), A2).confirm(A2).reports).toEqual(anonymous(A2));
   });
 
-  test("opens to a returning member only if its known process has exited and has no link", () => {
-    const node = linked("abc").linkDown("a").linkDown("b").confirm(A).confirm(processOf("c"));
-    expect(node.up("a").up("b").up("c").run(1000).targets("link")).toEqual(["a"]);
-  });
-
-  test("opens until live contacts and open exchanges number eight", () => {
-    const node = linked("abcdef").setRow("f", "dead").up("g").run(1000);
-    for (const name of "hijk") node.up(name);
-    expect(node.run(1000).targets("link")).toHaveLength(2);
-  });
-
-  test.for<[string, (node: ScriptedExits) => ScriptedExits]>([
-    ["a hello with an id", (node) => node.linkUp("a")],
-    ["an introduction", (node) => node.linkUp("a", "").receive("a", introduction(A, 1), "link")],
-    ["an old peer's hello", (node) => node.input({ type: "linkUp", peer: node.peer("a") })],
-    ["a failed dial", (node) => node.linkDown("a")],
-    ["a leave", (node) => node.down("a", "left")],
-  ])("is released once, after %s", ([, end]) => {
-    const node = linked("").up("a").run(1000);
-    expect(end(node).targets("unlink")).toEqual(["a"]);
-    expect(node.linkDown("a").targets("unlink")).toEqual([]);
+  test("introduces nobody without discovery", () => {
+    const node = introduced(linked("", false), A).signal("watchEnded", "a");
+    expect(node.machine.deadline).toBe(NEVER);
   });
 });
 

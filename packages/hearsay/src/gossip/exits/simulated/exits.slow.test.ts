@@ -83,15 +83,15 @@ describe("a killed process", () => {
     expect(outcome).toBeInstanceOf(Error);
   });
 
-  test("is reported at the first failed probe if no link to it is open", async () => {
+  test("is reported through its watches if no link to it is open", async () => {
     const { cluster, a, b, c } = await trio();
     await cluster.sleep("5m");
+    expect(c.stats().links).toBe(0);
     const reasons: string[] = [];
     for (const node of [a, b]) node.on("fail", ({ reason }) => reasons.push(reason.type));
     await cluster.kill(c);
-    await cluster.until(() => reasons.length === 2);
-    expect(reasons).toContain("exited");
-    expect(reasons).not.toContain("suspicionExpired");
+    await cluster.sleep(20);
+    expect(reasons).toEqual(["exited", "exited"]);
   });
 
   test("is reported again at each question, also to a node that never met it", async () => {
@@ -215,7 +215,7 @@ test("a provider that throws or hangs is reported, and asked again", async () =>
 
 test.each([
   [true, "exited"],
-  [false, "suspicionExpired"],
+  [false, "crashed"],
 ])(
   "a deployment with reportsExits: %s ends a killed member as %s",
   async (reportsExits, reason) => {
@@ -275,18 +275,20 @@ test("a node that joins during a crash learns of the exit at its first suspicion
     const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.3, 3] } });
     const soon = () => cluster.sleep(cluster.random() * 5);
     const victims = ["n3", "n4"];
+    // With watches, a newcomer rarely has to suspect a member itself.
+    const options = { discovery: "auto", membership: { watches: false } } as const;
     const listsVictim = (node: HearsayNode): boolean =>
       node
         .members()
         .some(({ name, state }) => victims.includes(name) && /alive|suspect/u.test(state));
     await cluster.run(async () => {
-      await cluster.form(["n0", "n1", "n2", ...victims], { discovery: "auto" }, serve);
+      await cluster.form(["n0", "n1", "n2", ...victims], options, serve);
       await cluster.sleep("3s");
       const began = cluster.now();
       await Promise.all([
         ...victims.map((name) => soon().then(() => cluster.kill(name))),
         ...["new0", "new1", "new2"].map((name) =>
-          soon().then(() => cluster.launch({ name, discovery: "auto" }, serve)),
+          soon().then(() => cluster.launch({ name, ...options }, serve)),
         ),
       ]);
       await cluster.until(() => !cluster.nodes.some(listsVictim));

@@ -303,3 +303,51 @@ describe("when we were late ourselves", () => {
     expect(timeout(end)).toEqual(["b is dead: a c d at 0, 4000 ms", "sleep until Infinity"]);
   });
 });
+
+describe("a node that is no caller", () => {
+  const x = memberNamed("x");
+  const verdict = { type: "declaredDead", by: "a", from: undefined as never } as const;
+
+  /** A suspicion among 1,000 members, which takes 12 s with both confirmations. */
+  function suspecting(confirmations = "bc", otherSuspects = 0) {
+    const { suspicions, timeout } = suspicionsOf({ lastCall: true });
+    suspicions.start(x, "a", 1000, at(0), false);
+    for (const by of confirmations) suspicions.confirm(x, by, at(0));
+    for (let i = 0; i < otherSuspects; i++) suspicions.start(memberNamed(`${i}`), "a", 1e5, at(0));
+    const run = (until: number): string[] => {
+      const lines: string[] = [];
+      for (let now; (now = suspicions.deadline) <= until;) {
+        const about = timeout(now).filter((line) => /^(?:call x|x is)/u.test(line));
+        lines.push(...about.map((line) => `${line.startsWith("call") ? "call" : "dead"} ${now}`));
+      }
+      return lines;
+    };
+    return { suspicions, run };
+  }
+
+  test("sends no last calls if a dead claim arrives, and keeps the whole timeout", () => {
+    const { suspicions, run } = suspecting();
+    expect(run(11_700)).toEqual([]);
+    suspicions.verify(x, verdict, at(11_700));
+    expect(run(20_000)).toEqual(["dead 12000"]);
+  });
+
+  test("sends all last calls two seconds later if no dead claim arrives", () => {
+    const { suspicions, run } = suspecting();
+    expect(run(13_999)).toEqual([]);
+    expect(suspicions.hasIgnoredCalls(x, -Infinity, at(13_999))).toBe(true);
+    const lines = run(20_000);
+    expect([lines.length, lines[0], lines.at(-1)]).toEqual([11, "call 14000", "dead 15000"]);
+  });
+
+  test("verifies a dead claim that comes long before the timeout", () => {
+    const { suspicions, run } = suspecting();
+    suspicions.verify(x, verdict, at(5000));
+    expect(run(5000)).toEqual(["call 5000"]);
+  });
+
+  test("calls if confirmations are missing, or if there are many suspects", () => {
+    expect(suspecting("b").run(12_000)).toEqual(["call 12000"]);
+    expect(suspecting("bc", 8).run(11_000)).toEqual(["call 11000"]);
+  });
+});

@@ -80,6 +80,8 @@ test.each(seeds(1, 10).flatMap((seed) => AILMENTS.map((ailment) => ({ ailment, s
     cluster.links.setLoss(0.01);
     afflict(cluster, ailment, "sick", others);
     await cluster.sleep(sized("2m", "20m"));
+    // With only two other members, the symptoms of loss often take longer than two minutes to add up.
+    await cluster.until(() => everDegraded.size > 0, { within: "20m" });
     expect([...everDegraded]).toEqual(["sick"]);
   },
 );

@@ -12,15 +12,15 @@ export function processOf(name: string, generation = 1): string {
 }
 
 export class ScriptedExits extends Scripted<Exits> {
-  readonly rows = new Map<string, { peer: PeerId; incarnation: number; state: string }>();
+  readonly rows = new Map<string, { peer: PeerId; incarnation: number; state: string; reason?: { type: string } }>();
   readonly local: { peer: PeerId; incarnation: number; state: string };
   protected override carrier = "datagram" as const;
 
-  constructor(meetsMembers = true) {
+  constructor(hasDiscovery = true) {
     super();
     this.local = { peer: this.peer("self"), incarnation: 1, state: "alive" };
     const members = { local: this.local, member: (name: string) => this.rows.get(name) };
-    this.machine = new Exits(this.peers, members, meetsMembers);
+    this.machine = new Exits(this.peers, members, hasDiscovery);
   }
 
   /** The `processExited` signals. */
@@ -34,7 +34,7 @@ export class ScriptedExits extends Scripted<Exits> {
   }
 
   /** The sorted names of the peers that an effect of this type went to. */
-  targets(type: "send" | "sendLinked" | "link" | "unlink"): string[] {
+  targets(type: "send" | "sendLinked"): string[] {
     return this.peersOf(type).toSorted();
   }
 
