@@ -26,7 +26,11 @@ describe("a verdict", () => {
   });
 
   test("goes to eight members more than gossip would reach", () => {
-    expect(crashed(["a", ...many(50)]).verdict("x", ["a"]).sent("verdict")).toHaveLength(16);
+    expect(
+      crashed(["a", ...many(50)])
+        .verdict("x", ["a"])
+        .sent("verdict"),
+    ).toHaveLength(16);
   });
 
   test("allows two round trips on a slow path", () => {

@@ -71,7 +71,10 @@ describe("a watch", () => {
 
   test("carries the process ids of both sides, also an id that comes later", () => {
     const node = watching("a");
-    node.input({ type: "signal", signal: { type: "processNamed", peer: NO_PEER, process: "mine" } });
+    node.input({
+      type: "signal",
+      signal: { type: "processNamed", peer: NO_PEER, process: "mine" },
+    });
     expect(node.lines).toContain("request a mine");
     expect(node.answer("a", "held", "theirs").effectsOf("signal")).toMatchObject([
       { signal: { type: "watchIntroduced", peer: node.peer("a"), process: "theirs" } },

@@ -34,13 +34,17 @@ describe("all members know of a crash", () => {
 
   test("and its keys, requests and presence follow", () => {
     const program = (node: HearsayNode) => {
+      node.ring("shards");
       node.presence("room").track(node.name);
       node.handle("never", () => new Promise(() => {}));
     };
     return crashScene({ size: 5, program }, async ({ cluster }) => {
       const node = cluster.node("n0");
+      const ring = node.ring("shards");
+      await ring.ready();
+      await cluster.sleep("5s");
       const keys = Array.from({ length: 50 }, (_, i) => `key ${i}`);
-      const owners = () => new Set(keys.map((key) => node.owners().owner(key)));
+      const owners = () => new Set(keys.map((key) => ring.owner(key)));
       let outcome: unknown;
       node.requestTo("n1", "never", null).catch((error: unknown) => (outcome = error));
       await cluster.sleep(100);

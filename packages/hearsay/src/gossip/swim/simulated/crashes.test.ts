@@ -11,14 +11,19 @@ describe("all members know of a crash", () => {
     [3, { secret: SECRET }],
     [3, { encryption: { keys: [btoa("k".repeat(32))] } }],
     [12, {}],
-  ] as [number, object][])("within 1 s among %i members with %o, after a renewal", ([size, options]) =>
-    crashScene({ size, options }, async ({ cluster, deaths, msUntilKnown }) => {
-      await cluster.sleep(size > 3 ? 0 : "130s");
-      expect(await msUntilKnown("n1", () => cluster.kill("n1"))).toBeLessThan(1000);
-      for (const { reason } of deaths) {
-        expect(reason).toMatchObject({ type: "crashed", witnesses: { length: Math.min(3, size - 1) } });
-      }
-    }),
+  ] as [number, object][])(
+    "within 1 s among %i members with %o, after a renewal",
+    ([size, options]) =>
+      crashScene({ size, options }, async ({ cluster, deaths, msUntilKnown }) => {
+        await cluster.sleep(size > 3 ? 0 : "130s");
+        expect(await msUntilKnown("n1", () => cluster.kill("n1"))).toBeLessThan(1000);
+        for (const { reason } of deaths) {
+          expect(reason).toMatchObject({
+            type: "crashed",
+            witnesses: { length: Math.min(3, size - 1) },
+          });
+        }
+      }),
   );
 
   test.for([2, 5])("of a container within 3 s among %i members", (size) =>
@@ -80,7 +85,9 @@ test("a report of the platform that comes after the verdict changes the reason",
 });
 
 describe("a restart under the old name causes one event on every member", () => {
-  const cases = [0, 100, 250, 380, 1000].flatMap((ms) => ["n0", "n3"].map((name) => ({ ms, name })));
+  const cases = [0, 100, 250, 380, 1000].flatMap((ms) =>
+    ["n0", "n3"].map((name) => ({ ms, name })),
+  );
 
   test.for(cases)("$name, after $ms ms", ({ ms, name }) =>
     crashScene({ size: 4 }, async ({ cluster }) => {

@@ -23,8 +23,9 @@ function withPair(
   });
 }
 
-test("a crash without evidence is detected in about 6 s", () =>
+test("a lost host is detected in about 6 s", () =>
   withPair(async (cluster, events) => {
+    cluster.links.isolate(["b"]);
     await cluster.kill("b");
     await cluster.sleep("7s");
     expect(events).toEqual(["suspect", "fail"]);

@@ -12,7 +12,10 @@ export function processOf(name: string, generation = 1): string {
 }
 
 export class ScriptedExits extends Scripted<Exits> {
-  readonly rows = new Map<string, { peer: PeerId; incarnation: number; state: string; reason?: { type: string } }>();
+  readonly rows = new Map<
+    string,
+    { peer: PeerId; incarnation: number; state: string; reason?: { type: string } }
+  >();
   readonly local: { peer: PeerId; incarnation: number; state: string };
   protected override carrier = "datagram" as const;
 

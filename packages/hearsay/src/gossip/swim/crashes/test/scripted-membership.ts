@@ -115,9 +115,18 @@ export class ScriptedMembership extends Scripted<Membership, MemberEvent> {
     return exchange;
   }
 
-  testify(witness: string, node: string, finding: (typeof FINDINGS)[number], incarnation = 1): this {
+  testify(
+    witness: string,
+    node: string,
+    finding: (typeof FINDINGS)[number],
+    incarnation = 1,
+  ): this {
     const facts = { node, incarnation: incarnation as Incarnation };
-    return this.receive(witness, { type: "testimony", ...facts, finding: FINDINGS.indexOf(finding) });
+    return this.receive(witness, {
+      type: "testimony",
+      ...facts,
+      finding: FINDINGS.indexOf(finding),
+    });
   }
 
   verdict(node: string, witnesses: string[], incarnation = 1, rttMs = 0): this {
@@ -133,7 +142,9 @@ export class ScriptedMembership extends Scripted<Membership, MemberEvent> {
 
   /** The member events since the log was last cleared, such as `fail a crashed`. */
   get changes(): string[] {
-    return this.log.events.map(({ type, member, reason }) => `${type} ${member.name} ${reason.type}`);
+    return this.log.events.map(
+      ({ type, member, reason }) => `${type} ${member.name} ${reason.type}`,
+    );
   }
 
   protected override record(effect: Effect<never>): void {
