@@ -194,7 +194,20 @@ export const MESSAGING_BUGS: readonly PlantedBug[] = [
     "no false death",
     "a running member is declared dead",
     JOINED,
-    emit("fail", (node) => ({ member: node.local })),
+    emit("fail", (node) => ({ member: node.local, reason: { type: "declaredDead" } })),
+  ],
+  [
+    "a false crash needs two faults",
+    "a restarting proxy passes for a crash",
+    "service size=2;run 8000;proxy m1 for 5000;run 10000",
+    emit("fail", (node) => ({ member: node.local, reason: { type: "crashed" } })),
+  ],
+  [
+    "crashes are known at once",
+    "a crash causes no event",
+    "service size=3;run 10000;kill m3;run 5000",
+    (node) =>
+      replace(node, "on", (real, type, listener) => type === "fail" || real(type, listener)),
   ],
   ["partitions are visible", "no node counts a silent seed", SPLIT, countsSilentSeeds(0)],
   [

@@ -6,7 +6,7 @@
  */
 import type { GossipNode } from "hearsay/gossip";
 import { isStatic } from "../plan/plan.ts";
-import { ms } from "../run/history.ts";
+import { ms, overlaps } from "../run/history.ts";
 import type { Instance } from "../run/history.ts";
 import type { MakeWorkload } from "../run/workload.ts";
 
@@ -16,11 +16,35 @@ const SCRAPE_MS = 10_000;
 /** A node reports within 30 s that it cannot join, or after two minutes if it searches with others. */
 const JOIN_REPORT_MS = 121_000;
 
+/** The time until all members know of each kind of crash, at round trips of up to 100 ms. */
+const KNOWN_WITHIN_MS: Readonly<Record<string, number>> = { kill: 1000, vanish: 3000 };
+/** A new member is watched after this time, even on the slowest network of a campaign. */
+const WATCHED_AFTER_MS = 3000;
+/** A watch that a NAT has dropped is open again after its next renewal has timed out. */
+const WATCH_RENEWAL_MS = 115_000;
+
 export const members: MakeWorkload = (history, given) => {
   const isGossip = history.service.kind === "gossip";
   const finalLists = new Map<Instance, string[]>();
-  const deaths: { by: Instance; name: string; atMs: number }[] = [];
+  const deaths: { by: Instance; name: string; atMs: number; isCrash: boolean }[] = [];
   const scrapes: { by: Instance; count: number; atMs: number }[] = [];
+  const hasEnded = (name: string, atMs: number): boolean =>
+    history.instances.some((it) => it.name === name && it.endMs <= atMs);
+
+  /** Whether a crash was all that happened around it, among instances that can watch each other. */
+  const isPlainCrash = (victim: Instance, untilMs: number): boolean => {
+    const fromMs = victim.exitMs - WATCHED_AFTER_MS;
+    const isQuiet = (it: Instance): boolean =>
+      it.exitMs < fromMs ||
+      it.startMs > untilMs ||
+      (it.release === "current" && it.serves(fromMs, it === victim ? it.exitMs - 1 : untilMs));
+    const hasLostWatches = history.faults.some(
+      (it) => it.kind === "silence" && overlaps(it, fromMs - WATCH_RENEWAL_MS, untilMs),
+    );
+    const isAlone = given().faultsAround(fromMs, untilMs).length === 1;
+    return isAlone && !hasLostWatches && history.instances.every(isQuiet);
+  };
+
   return {
     open({ node, instance: by }) {
       if (isGossip) {
@@ -32,8 +56,9 @@ export const members: MakeWorkload = (history, given) => {
         };
         return { probe };
       }
-      node.on("fail", ({ member }) => {
-        if (by.survives) deaths.push({ by, name: member.name, atMs: history.now() });
+      node.on("fail", ({ member: { name }, reason }) => {
+        const isCrash = reason.type === "crashed";
+        if (by.survives) deaths.push({ by, name, atMs: history.now(), isCrash });
       });
       const alive = () =>
         node.members().flatMap(({ name, state }) => (state === "alive" ? name : []));
@@ -56,9 +81,39 @@ export const members: MakeWorkload = (history, given) => {
       *"no false death"() {
         for (const { by, name, atMs } of deaths) {
           yield 1;
-          const hasEnded = history.instances.some((it) => it.name === name && it.endMs <= atMs);
-          if (hasEnded || !given().isConnected(atMs)) continue;
+          if (hasEnded(name, atMs) || !given().isConnected(atMs)) continue;
           yield { text: `${by} declared ${name} dead at ${ms(atMs)}`, atMs, by };
+        }
+      },
+
+      /** Only a proxy closes the connections of a running member, and only datagrams expose it. */
+      *"a false crash needs two faults"() {
+        for (const { by, name, atMs } of deaths.filter(({ isCrash }) => isCrash)) {
+          yield 1;
+          const faults = given().faultsAround(atMs);
+          const isDouble = faults.length > 1 && faults.some(({ kind }) => kind === "proxy");
+          if (isDouble || hasEnded(name, atMs)) continue;
+          yield { text: `${by} declared ${name} crashed at ${ms(atMs)}`, atMs, by };
+        }
+      },
+
+      *"crashes are known at once"() {
+        for (const { kind, machines, details, toMs } of isGossip ? [] : history.faults) {
+          const limitMs = kind === "crash" ? KNOWN_WITHIN_MS[details[0] as string] : undefined;
+          const victim = history.instances.find(
+            (it) => it.exitMs === toMs && it.machine === machines[0],
+          );
+          if (limitMs === undefined || victim === undefined) continue;
+          const atMs = toMs + limitMs * Math.max(1, history.service.latencyMs / 50);
+          if (atMs > history.endMs || !isPlainCrash(victim, atMs)) continue;
+          for (const by of history.instances.filter((it) => it.runs(toMs, atMs))) {
+            if (!by.metMs.has(victim.name)) continue;
+            yield 1;
+            const isKnown = deaths.some(
+              (it) => it.by === by && it.name === victim.name && toMs <= it.atMs && it.atMs <= atMs,
+            );
+            if (!isKnown) yield { text: `${by} still listed ${victim} at ${ms(atMs)}`, atMs, by };
+          }
         }
       },
 

@@ -46,7 +46,7 @@ const WATCHED = 2;
 /** The exchange ids of watches lie above those of TCP pings. */
 const FIRST_EXCHANGE = 0x200_0000_0000;
 /** The longest pause between two attempts to open a watch, in probe intervals. */
-const MAX_RETRY_INTERVALS = 32;
+const MAX_RETRY_INTERVALS = 8;
 
 /** A watch that has ended in a way that suggests a crash. */
 export interface BrokenWatch {
