@@ -13,6 +13,8 @@ import { TICK_MS, WorkerProcess } from "./test/worker-process.ts";
 
 const NAMES = ["a", "b", "c"];
 const HEALS_MS = 90_000;
+/** The default lease. A verdict about a crash can be refuted, so it does not shorten the lease. */
+const LEASE_MS = 5000;
 
 class Workers {
   readonly network = new Namespaces(NAMES.length);
@@ -205,13 +207,14 @@ describe.runIf(isNightly && !lacksNamespaces)("the job runs elsewhere", () => {
     expect(start.at - end.at).toBeLessThan(100);
   });
 
-  test("within 2 s of the detection of a crash", async () => {
+  test("within 2 s of the lease's end, although the crash is known much sooner", async () => {
     const workers = await Workers.start();
     const since = machineMs();
     await workers.kill(workers.runner);
     const death = await workers.next("the death", ({ type }) => type === "fail", since);
     const start = await workers.next("the job starts", ({ type }) => type === "start", since);
     expect(workers.faults()).toEqual([]);
-    expect(start.at - death.at).toBeLessThan(2000);
+    expect(death.at - since).toBeLessThan(1000);
+    expect(start.at - since).toBeLessThan(LEASE_MS + 2000);
   });
 });
