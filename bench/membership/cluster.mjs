@@ -10,7 +10,8 @@
  *
  * All nodes join the first node, one after another. Once the only traffic is probes, the cluster
  * idles for 30 s. Then random nodes send 100 broadcasts of 64 bytes, 200 ms apart. Finally, 3 nodes
- * crash and 3 nodes leave.
+ * crash and 3 nodes leave. A crash closes the node's sockets, like the kernel after `kill -9`;
+ * `detection.mjs` kills real processes, and also measures a lost host.
  *
  * - `--rest-only` skips the broadcasts, crashes and leaves. It also skips the measurement of
  *   memory, unless `--memory` is given.

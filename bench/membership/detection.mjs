@@ -19,7 +19,8 @@
  *
  * Both systems have their default settings, and encrypt. Each system has its own network
  * namespaces, and both run at the same time, for about six minutes. Each Serf agent is a process.
- * Above ten members, the hearsay nodes other than the victim share nine processes.
+ * Above ten members, the hearsay nodes other than the victim share nine processes. A hundred Serf
+ * agents need a whole core, so that size needs more than two cores.
  *
  * The benchmark needs Linux, `unshare`, `nsenter`, `ip`, `nft` and `serf`.
  * @module
