@@ -82,6 +82,46 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     expect(await seriousFindings()).toEqual([]);
   });
 
+  it("shows a member that restarts before it is declared dead", async () => {
+    const a = await start("a");
+    const options = { ...LOOPBACK, name: "shop", seeds: [a.address] };
+    // Nobody watches the first process, so its successor arrives long before a verdict.
+    const first = createNode({
+      ...options,
+      membership: { ...LOOPBACK.membership, watches: false },
+    });
+    onTestFinished(() => first.stop());
+    await first.start();
+    await open(`http://${a.http}/`);
+    await says(/^Both members are alive/);
+    const { address } = first;
+    await first.stop();
+    const second = createNode({ ...options, bind: address });
+    onTestFinished(() => second.stop());
+    await second.start();
+    await page.getByText("shop restarted").waitFor();
+    await page.getByRole("button", { name: "shop", exact: true }).click();
+    const story = page.locator(".story");
+    await story.getByText(/^Restarted/u).waitFor();
+    expect(await story.innerText()).not.toContain("tags");
+  });
+
+  it("names the witnesses of a crash", async () => {
+    const a = await start("a");
+    const b = await start("b");
+    const stats = async (): Promise<unknown> => (await fetch(`http://${a.http}/v1/stats`)).json();
+    await expect.poll(stats).toMatchObject({ streams: 2, links: 0 });
+    // A watch counts only after its ping is answered. The examination's pings are answered later.
+    await fetch(`http://${a.http}/v1/examination`, { method: "POST" });
+    b.command.child.kill("SIGKILL");
+    await open(`http://${a.http}/`);
+    await page.getByText("its process crashed").first().waitFor();
+    await page.getByRole("button", { name: "b", exact: true }).click();
+    await expect
+      .poll(() => page.locator(".story").innerText())
+      .toMatch(/from a to it ended[^]*a could not reach it[^]*Under suspicion[^]*Dead/u);
+  });
+
   it("says that its agent does not answer, and finds it again", async () => {
     // With this preset, b soon forgets the first address of a.
     const a = await start("a", "--preset", "local");
