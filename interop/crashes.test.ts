@@ -58,7 +58,8 @@ async function startInNamespaces(
   return { network, cluster, victim };
 }
 
-describe.skipIf(lacksProgram("ss", "iproute2"))("crash detection", () => {
+// The tests mostly wait, and their clusters share no address.
+describe.skipIf(lacksProgram("ss", "iproute2")).concurrent("crash detection", () => {
   test.for([
     ["no encryption", {}],
     ["a secret", SECRET],
