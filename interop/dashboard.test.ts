@@ -92,13 +92,14 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     });
     onTestFinished(() => first.stop());
     await first.start();
-    await open(`http://${a.http}/`);
-    await says(/^Both members are alive/);
+    await until(async () => expect(await stateOf(a, "shop")).toBe("alive"));
     const { address } = first;
     await first.stop();
     const second = createNode({ ...options, bind: address });
     onTestFinished(() => second.stop());
     await second.start();
+    // The page opens last, because its examination opens a link, which can prove an exit.
+    await open(`http://${a.http}/`);
     await page.getByText("shop restarted").waitFor();
     await page.getByRole("button", { name: "shop", exact: true }).click();
     const story = page.locator(".story");
