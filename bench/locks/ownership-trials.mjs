@@ -116,7 +116,8 @@ export async function measure(faultName, size, seed) {
   await cluster.run(
     async () => {
       await cluster.form(names, {}, program);
-      await cluster.sleep("5s");
+      // A new cluster waits 5 s before it forms its rings.
+      await cluster.sleep("15s");
       began = cluster.now();
       const join = () => cluster.launch({ name: newcomer, seeds: names.slice(0, 1) }, program);
       await fault({ cluster, most: names.slice(0, cutAt), rest: names.slice(cutAt), one, join });
