@@ -377,7 +377,7 @@ export class VirtualCluster {
   /**
    * Kills a node's process, as `kill -9` does. Its program runs no more code, not even `finally`
    * blocks or listeners, while the test's own calls of the node reject with `ERR_STATE`. The other
-   * nodes detect the crash by timeouts, unless their discovery provider reports it.
+   * nodes notice the crash within a second, and their discovery provider may report the exit.
    */
   async kill(target: NodeOrName): Promise<void> {
     const hosted = this.#hostedOf(target);

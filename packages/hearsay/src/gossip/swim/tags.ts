@@ -5,7 +5,8 @@
  *     "web"                                         before Serf's protocol 3: only the role
  *
  * Two tags belong to hearsay. `hs` lists the channels that a node reads, and ends with its release
- * number, as in `mt10`. A node without this tag is a plain memberlist or Serf node, and gets only
+ * number, as in `mt10`. A node of `createNode` puts the mark of its process between them, as in
+ * `mt48213.10`. A node without this tag is a plain memberlist or Serf node, and gets only
  * messages that such nodes understand. `hc` holds the name of the cluster, if the cluster has one.
  * @module
  */
@@ -67,6 +68,9 @@ export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
 
 /** The release number at the end of the capability tag. */
 const RELEASE_DIGITS = /(?<!\d)\d{1,3}$/u;
+
+/** The five digits that tell the processes of one name apart. */
+const PROCESS_MARK = /\d{5}\./u;
 
 /** The key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
@@ -146,6 +150,18 @@ export function capabilitiesIn(meta: Uint8Array | undefined): {
   const channels = parseChannels(tag);
   const number = Number(RELEASE_DIGITS.exec(tag)?.[0] ?? NO_RELEASE);
   return { channels, release: announcedRelease(channels, number) };
+}
+
+/** Formats a process mark. Two processes get the same mark with a probability of 1 in 100,000. */
+export function processMarkOf(hash: number): string {
+  return `${String(hash % 100_000).padStart(5, "0")}.`;
+}
+
+/** Whether two claims of one member come from different processes, as far as their marks show. */
+export function haveDifferentProcesses(one: Uint8Array, other: Uint8Array): boolean {
+  const markIn = (meta: Uint8Array): string | undefined =>
+    PROCESS_MARK.exec(ownTag(meta, CAPABILITY_TAG) ?? "")?.[0];
+  return markIn(one) !== markIn(other);
 }
 
 export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefined {

@@ -86,7 +86,7 @@ test("streams of garbage are closed, and leave nothing behind", async () => {
     socket.resume();
     await new Promise((resolve) => socket.once("close", resolve));
   }
-  await expect.poll(() => a.stats().streams).toBe(0);
+  await expect.poll(() => a.stats().streams).toBe(WATCHES);
   expect(view(a)).toEqual(before);
   expect(troubles).toEqual([]);
   expect(Object.keys(a.stats().drops)).toContain("unknownType");
@@ -103,6 +103,9 @@ setInterval(() => {
   for (let i = 0; i < 100; i++) socket.send(packets[sent++ % packets.length], port, "127.0.0.1");
 }, 20);
 `;
+
+/** The two nodes watch each other. */
+const WATCHES = 2;
 
 test("under a flood the members stay the same, and honest pings are answered (`npm run flood` for half a minute of it)", async () => {
   const { a, b, troubles } = await pair();
@@ -157,6 +160,6 @@ test("streams that are held open are cut: silent ones, slow ones, and more than 
   expect(slowest).toBe(cutAfterMs[0]);
   expect(slowest).toBeGreaterThan(800);
   expect(slowest).toBeLessThan(promptly(3000));
-  await expect.poll(() => a.stats().streams).toBe(0);
+  await expect.poll(() => a.stats().streams).toBe(WATCHES);
   await expect.poll(async () => (await b.ping("a")).rttMs).toBeGreaterThanOrEqual(0);
 });

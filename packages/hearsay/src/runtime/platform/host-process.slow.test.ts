@@ -160,7 +160,9 @@ describe.skipIf(process.platform === "win32")("a member", () => {
   });
 
   test("is dead when a new process has its address, also with seeds", async () => {
-    const { child, line: address, launch, reasons } = await pair("", {});
+    // A verdict of witnesses would come before the successor's evidence.
+    const options = { membership: { watches: false } };
+    const { child, line: address, launch, reasons } = await pair("", options);
     child.kill("SIGKILL");
     await once(child, "exit");
     expect(reasons).toEqual([]);

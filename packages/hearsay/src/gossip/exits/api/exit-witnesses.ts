@@ -126,6 +126,6 @@ export class ExitWitnesses {
 }
 
 function witnessFailed({ name }: Discovery, cause: unknown): HearsayError {
-  const message = `discovery by ${name} cannot report exits of processes: ${truncateText(describeThrown(cause).message, 1000)}. Until it can, crashes are detected by timeouts`;
+  const message = `discovery by ${name} cannot report exits of processes: ${truncateText(describeThrown(cause).message, 1000)}. Until it can, the jobs and locks of a crashed instance move only when their leases expire`;
   return new HearsayError("ERR_DISCOVERY", message, { cause });
 }

@@ -274,9 +274,9 @@ describe("a watch", () => {
     expect(introduced(linked("a"), A2).confirm(A2).reports).toEqual(anonymous(A2));
   });
 
-  test("introduces nobody without discovery", () => {
-    const node = introduced(linked("", false), A).signal("watchEnded", "a");
-    expect(node.machine.deadline).toBe(NEVER);
+  test("makes its member a receiver of this node's exit notice, also without discovery", () => {
+    const node = introduced(linked("", false), A);
+    expect(node.command({ type: "announce" }).targets("send")).toEqual(["a"]);
   });
 });
 

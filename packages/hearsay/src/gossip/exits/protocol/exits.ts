@@ -144,10 +144,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   private readonly suspects = new LazyMap<PeerId, Instant>();
   private suspectsAt: Instant = NEVER;
 
-  /**
-   * @param hasDiscovery whether nodes have sources of evidence, so that this node also tracks the
-   * processes of members that no other protocol talks to
-   */
+  /** @param hasDiscovery whether other members may have sources of evidence that this node lacks */
   constructor(peers: Peers, members: ExitsMembers, hasDiscovery: boolean) {
     this.#hasDiscovery = hasDiscovery;
     this.#peers = peers;
@@ -254,7 +251,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
         }
         return;
       case "watchIntroduced":
-        return this.#hasDiscovery ? this.#onWatchIntroduced(signal, peer, call) : undefined;
+        return this.#onWatchIntroduced(signal, peer, call);
       case "watchEnded":
         return this.#inquire(this.contacts.get(peer)?.process ?? "", true, call);
       case "peerDown":

@@ -68,7 +68,7 @@ import type { LocalHealth } from "../probing/local-health.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
-import { capabilitiesIn, channelsIn, clusterIn } from "../tags.ts";
+import { capabilitiesIn, channelsIn, clusterIn, haveDifferentProcesses } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { CALLERS, Suspicions } from "./suspicion.ts";
@@ -128,8 +128,11 @@ interface ClaimsInit extends Admission {
   readonly peers: Peers;
   /** Whether only a sample of a large cluster sends last calls. */
   readonly knowsCrashes?: boolean | undefined;
-  /** Called after a member has joined, has made a new alive claim, or has gone. */
-  readonly changed?: (member: Member) => void;
+  /**
+   * Called after a member has joined, has made a new alive claim, or has gone.
+   * `isRestart` means that the claim of a new process has replaced that of a live member.
+   */
+  readonly changed?: (member: Member, isRestart?: boolean) => void;
 }
 
 /** memberlist retransmits a claim 12 times among 100 to 999 members: four rounds of three. */
@@ -409,11 +412,6 @@ export class Claims implements SuspicionEffects {
       const split = key.lastIndexOf(" ");
       return { name: key.slice(0, split), claimed: key.slice(split + 1) as Address, at };
     });
-  }
-
-  /** Reports that a live member is now a new process. */
-  handleRestart(member: Member): void {
-    this.#emit("update", member, { type: "restarted" });
   }
 
   // Handling of suspect and dead claims, including graceful leaves.
@@ -772,6 +770,7 @@ export class Claims implements SuspicionEffects {
     const meta = aliveClaim.meta ?? NO_META;
     const isChanged = !equalBytes(meta, member.meta);
     const hasNewTags = isChanged && !isSilentChange(member.meta, meta);
+    const isRestart = isChanged && haveDifferentProcesses(member.meta, meta);
     const hasNewCapabilities = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     const hasNewRelease =
       isChanged && capabilitiesIn(meta).release !== capabilitiesIn(member.meta).release;
@@ -789,14 +788,16 @@ export class Claims implements SuspicionEffects {
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
     const wasGone = previous === "dead" || previous === "left";
-    if (wasGone || hasMoved) member.listedSince = member.incarnation;
     if (wasGone || hasMoved) this.#signal("peerUp", member);
     else if (hasNewCapabilities || hasNewRelease) this.#signal("channelsLearnt", member);
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (wasGone) this.#emit("join", member, reason);
-    else if (hasMoved && previous === "alive") this.#emit("update", member, reason);
-    else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
-    this.#changed?.(member);
+    else if (hasMoved && (previous === "alive" || isRestart)) this.#emit("update", member, reason);
+    else {
+      if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
+      if (isRestart) this.#emit("update", member, { type: "restarted" });
+    }
+    this.#changed?.(member, isRestart && !wasGone);
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
@@ -1032,6 +1033,7 @@ export class Claims implements SuspicionEffects {
   }
 }
 
-function exitClaim(node: string, incarnation: Incarnation): Dead {
+/** The dead claim that rests on evidence of an exit. */
+export function exitClaim(node: string, incarnation: Incarnation): Dead {
   return { type: "dead", incarnation, node, from: BY_EVIDENCE };
 }

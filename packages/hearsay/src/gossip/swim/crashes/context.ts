@@ -10,7 +10,7 @@ import type { CurrentCall } from "../current-call.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { Pinger } from "../probing/pinger.ts";
-import type { Alive } from "../wire.ts";
+import type { Alive, Dead } from "../wire.ts";
 import { readsCrashMessages } from "./wire.ts";
 import type { CrashMessage } from "./wire.ts";
 
@@ -33,7 +33,7 @@ const EXTRA_RECEIVERS = 8;
 export const RENEW_MS = 100_000;
 
 export class CrashContext implements CrashParts {
-  // Only `process` is state. The other fields are wiring, so they must not be saved.
+  /** The parts are wiring, which must not be saved, so they are exposed only by getters. */
   readonly #parts: CrashParts;
   /** The id of this node's process, or an empty string until it is known. */
   process = "";
@@ -92,13 +92,12 @@ export class CrashContext implements CrashParts {
 
   /**
    * Sends a message about `subject` to random members at once. If each receiver does the same, the
-   * message reaches all members within a few one-way latencies. Returns the number of receivers.
+   * message reaches all members within a few one-way latencies.
    */
-  flood(message: CrashMessage | Alive, subject: Member): number {
+  flood(message: CrashMessage | Alive | Dead, subject: Member): void {
     const { table, config, call } = this;
     const count = retransmitLimit(config.retransmitMult, table.liveCount) + EXTRA_RECEIVERS;
     const receivers = table.choose(count, call.rng, (one) => one !== subject && this.isReader(one));
     for (const { peer } of receivers) call.effects.send(peer, message);
-    return receivers.length;
   }
 }

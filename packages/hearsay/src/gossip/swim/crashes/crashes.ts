@@ -25,14 +25,12 @@ import { Accusations } from "./accusations.ts";
 import { CrashContext } from "./context.ts";
 import type { CrashParts } from "./context.ts";
 import { HeldWatches } from "./held-watches.ts";
-import { Restarts } from "./restarts.ts";
 import { Verdicts } from "./verdicts.ts";
 import { Watches } from "./watches.ts";
 import type { CrashMessage } from "./wire.ts";
 
 export class Crashes {
   readonly accusations: Accusations;
-  readonly restarts: Restarts;
   private readonly context: CrashContext;
   private readonly watches: Watches | undefined;
   private readonly held: HeldWatches;
@@ -45,7 +43,6 @@ export class Crashes {
     const { call } = parts;
     this.#pushPull = pushPull;
     this.verdicts = new Verdicts(context, claims);
-    this.restarts = new Restarts(context, claims);
     this.accusations = new Accusations(context, (verdict) => this.verdicts.handleVerdict(verdict));
     this.held = new HeldWatches(context, hasWatches);
     this.watches = hasWatches
@@ -70,11 +67,16 @@ export class Crashes {
   }
 
   /** Called after a member has joined, has made a new alive claim, or has gone. */
-  handleMember(member: Member): void {
+  handleMember(member: Member, isRestart = false): void {
     this.watches?.handleMember(member);
     this.held.handleMember(member);
-    this.verdicts.handleMember(member);
-    this.restarts.handleMember(member);
+    this.verdicts.handleMember(member, isRestart, this.watches?.has(member) === true);
+  }
+
+  /** A firewall may now block UDP around this node, so all its watches need a new datagram. */
+  handleUdpBlocked(): void {
+    this.watches?.retest();
+    this.held.retest();
   }
 
   handleNamed(process: string): void {
@@ -98,8 +100,6 @@ export class Crashes {
         return this.accusations.handleTestimony(message, sender);
       case "verdict":
         return this.verdicts.handleVerdict(message);
-      case "restart":
-        return this.restarts.handleNotice(message);
       default:
         assertNever(message);
     }

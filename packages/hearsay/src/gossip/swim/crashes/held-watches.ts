@@ -93,6 +93,13 @@ export class HeldWatches {
     }
   }
 
+  /** Asks the watchers to test whether datagrams still reach this node. */
+  retest(): void {
+    for (const [exchange] of this.expiries.entries()) {
+      this.#answer(exchange, WATCH_STATUS.retest, false);
+    }
+  }
+
   handleTimeout(now: Instant): void {
     for (;;) {
       const exchange = this.expiries.takeDue(now);

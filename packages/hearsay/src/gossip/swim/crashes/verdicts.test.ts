@@ -1,6 +1,5 @@
-/** What a node does with another member's verdict, and with the notice of a restart. */
+/** What a node does with another member's verdict, and with the claim of a restarted process. */
 import { describe, expect, test } from "vitest";
-import type { Incarnation } from "../../../core/kernel/index.ts";
 import { watching } from "./test/scripted-membership.ts";
 import type { ScriptedMembership } from "./test/scripted-membership.ts";
 
@@ -81,26 +80,31 @@ describe("a verdict", () => {
   });
 });
 
-describe("the notice of a restart", () => {
-  const notice = (incarnation: number) =>
-    ({ type: "restart", node: "x", incarnation: incarnation as Incarnation }) as const;
+test("evidence of an exit is forwarded at once, and its watcher also tells memberlist nodes", () => {
+  const node = watching("ax").join("s", "serf").clear();
+  node.signal("processExited", "x", { process: "p", incarnation: 1 });
+  expect(node.receivers("dead")).toEqual(["a", "s"]);
+});
 
-  test("causes one event, and is forwarded once", () => {
-    const node = watching("abx").join("x", "current", 5);
-    node.receive("x", notice(5)).receive("a", notice(5));
+describe("the claim of a new process", () => {
+  test("causes one event, and is forwarded at once", () => {
+    const node = watching("abx").join("x", "restarted", 5).join("x", "restarted", 6);
     expect(node.changes).toEqual(["update x restarted"]);
-    expect(node.log.sent("restart")).toHaveLength(2);
+    expect(
+      node.log
+        .effectsOf("send")
+        .map(({ to }) => to)
+        .toSorted(),
+    ).toEqual(["a", "b"]);
   });
 
-  test("waits for the alive claim of the new process", () => {
-    const node = watching("ax").receive("a", notice(5));
-    expect(node.join("x", "current", 4).changes).toEqual([]);
-    expect(node.join("x", "current", 5).changes).toEqual(["update x restarted"]);
+  test("causes the event for a suspect too", () => {
+    const node = crashed().verdict("x", ["a"]).clear().join("x", "restarted", 5);
+    expect(node.changes).toEqual(["alive x refuted", "update x restarted"]);
   });
 
-  test("causes no event after a join, but is still forwarded", () => {
-    const node = crashed().verdict("x", ["a"]).run(200).join("x", "current", 5).clear();
-    expect(node.receive("a", notice(5)).changes).toEqual([]);
-    expect(node.receivers("restart")).toEqual(["a", "b"]);
+  test("is only a join after the death", () => {
+    const node = crashed().verdict("x", ["a"]).run(200).clear().join("x", "restarted", 5);
+    expect([node.changes, node.receivers("alive")]).toEqual([["join x heardAlive"], []]);
   });
 });

@@ -5,14 +5,17 @@
  *                                                          └─refuted────▶ forwarded at once
  *
  * A verdict is no evidence of an exit. It ends in an ordinary dead claim, which the member can
- * refute, and which ends no lease.
+ * refute, and which ends no lease. Evidence often precedes a verdict and then replaces it, so it
+ * spreads in the same way.
  * @see docs/protocols/crashes.md#verdicts
  * @module
  */
 import { LazySet } from "../../../core/kernel/index.ts";
+import { exitClaim } from "../claims/claims.ts";
 import type { Claims } from "../claims/claims.ts";
 import { isGone } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
+import type { Dead } from "../wire.ts";
 import type { CrashContext } from "./context.ts";
 import type { CrashVerdict } from "./wire.ts";
 
@@ -42,20 +45,28 @@ export class Verdicts {
     context.flood(verdict, member);
   }
 
-  /** Handles the end of the suspicion against a member. */
-  handleMember(member: Member): void {
-    if (!this.convicted.delete(member)) return;
-    const { reason, state } = member;
-    if (state === "alive") this.#context.flood(member.aliveClaim, member);
-    else if (reason.type === "crashed" && reason.by === this.#context.self.name) {
-      this.#tellOthers(member, reason.by);
+  /**
+   * Spreads a change of a member that is as urgent as a verdict: a refutation, a restart or an
+   * exit. `isWatched` says whether this node watches the member.
+   */
+  handleMember(member: Member, isRestart: boolean, isWatched: boolean): void {
+    const context = this.#context;
+    const { name: node, incarnation, reason, state } = member;
+    const wasConvicted = this.convicted.delete(member);
+    if (state === "alive" && (wasConvicted || isRestart)) context.flood(member.aliveClaim, member);
+    if (state !== "dead") return;
+    if (reason.type === "exited") {
+      const claim = exitClaim(node, incarnation);
+      context.flood(claim, member);
+      if (isWatched) this.#tellOthers(claim);
+    } else if (reason.type === "crashed" && reason.by === context.self.name) {
+      this.#tellOthers({ type: "dead", incarnation, node, from: reason.by });
     }
   }
 
-  /** The watcher sends the dead claim directly to the members that cannot read a verdict. */
-  #tellOthers({ name: node, incarnation }: Member, from: string): void {
+  /** The watcher sends the dead claim directly to the members that take no part in a flood. */
+  #tellOthers(claim: Dead): void {
     const context = this.#context;
-    const claim = { type: "dead", incarnation, node, from } as const;
     for (const member of context.table.all()) {
       if (member.state !== "alive" || member === context.self || context.isReader(member)) continue;
       context.call.effects.send(member.peer, claim);

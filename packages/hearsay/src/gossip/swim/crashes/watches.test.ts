@@ -126,6 +126,15 @@ describe("the end of a watch", () => {
     expect(isAccused(node.answer("a", "never").input({ type: "ended", exchange }))).toBe(false);
   });
 
+  test.for([
+    ["silent", false],
+    ["running", true],
+  ] as const)("after a new test of datagrams to a host that is %s counts: %s", ([host, counts]) => {
+    const node = watching("a");
+    node.hosts.set("a", host);
+    expect(isAccused(node.answer("a", "retest").run(100).end("a", "fin"))).toBe(counts);
+  });
+
   test("does not count if the member has never answered a datagram", () => {
     const node = Object.assign(new ScriptedMembership(), { rttMs: 1e9 });
     expect(isAccused(node.join("a").run(400).end("a", "fin"))).toBe(false);

@@ -12,8 +12,8 @@
  * silent for a while, whereas a FIN always counts.
  *
  * A restarting proxy also closes connections and refuses new ones, and only datagrams tell it from
- * a crash. A watch therefore counts only after the member has answered a datagram. That ping also
- * measures the round trip.
+ * a crash. A watch therefore counts only after the member has answered a datagram, and again after
+ * either side has found UDP blocked. That ping also measures the round trip.
  * @see JGroups' FD_SOCK; docs/protocols/crashes.md#watches
  * @module
  */
@@ -116,6 +116,10 @@ export class Watches {
     return exchange > FIRST_EXCHANGE;
   }
 
+  has(member: Member): boolean {
+    return this.watches.some((watch) => watch.member === member);
+  }
+
   /** Schedules a review if this change of a member affects whom this node watches. */
   handleMember(member: Member): void {
     const { call, config, self } = this.#context;
@@ -135,6 +139,11 @@ export class Watches {
   introduce(): void {
     for (const watch of this.watches)
       if (watch.connection !== undefined) this.#request(watch, true);
+  }
+
+  /** Tests again whether datagrams reach the watched members. */
+  retest(): void {
+    for (const watch of this.watches) if (watch.connection !== undefined) this.#retest(watch);
   }
 
   handleTimeout(now: Instant): void {
@@ -224,7 +233,8 @@ export class Watches {
   #handleAnswer(watch: Watch, connection: Connection, answer: WatchAnswer): void {
     const { call, config } = this.#context;
     this.#context.introduce(watch.member, answer);
-    if (answer.status !== WATCH_STATUS.held) {
+    if (answer.status === WATCH_STATUS.retest) this.#retest(watch);
+    else if (answer.status !== WATCH_STATUS.held) {
       this.#retry(watch);
       if (answer.status === WATCH_STATUS.never) watch.dueAt = watch.pingAt = NEVER;
       return;
@@ -266,6 +276,11 @@ export class Watches {
     watch.connection = undefined;
   }
 
+  #retest(watch: Watch): void {
+    const { call, config } = this.#context;
+    Object.assign(watch, untested(call.now, config.probeIntervalMs));
+  }
+
   #measure(watch: Watch): void {
     const { pinger, config } = this.#context;
     const { name, address } = watch.member;
@@ -293,10 +308,16 @@ export class Watches {
 }
 
 function newWatch(member: Member, now: Instant, probeIntervalMs: number): Watch {
-  const pauseMs = probeIntervalMs / 4;
-  const stream = { connection: undefined, dueAt: now, retryMs: pauseMs, wasBroken: false };
-  const datagrams = { rttMs: Infinity, pingAt: now, pingPauseMs: pauseMs };
-  return { member, peer: member.peer, ...stream, ...datagrams };
+  const retryMs = probeIntervalMs / 4;
+  const stream = { connection: undefined, dueAt: now, retryMs, wasBroken: false };
+  return { member, peer: member.peer, ...stream, ...untested(now, probeIntervalMs) };
+}
+
+function untested(
+  now: Instant,
+  probeIntervalMs: number,
+): Pick<Watch, "rttMs" | "pingAt" | "pingPauseMs"> {
+  return { rttMs: Infinity, pingAt: now, pingPauseMs: probeIntervalMs / 4 };
 }
 
 /** The multiplication separates names that differ only in their last character. */

@@ -4,7 +4,7 @@
  *
  *     on a watch   E0 6e request request …      the watcher
  *                  answer answer …              the member
- *     in packets   witnessRequest, testimony, verdict, restart
+ *     in packets   witnessRequest, testimony, verdict
  *
  * @see docs/protocols/crashes.md#messages
  * @module
@@ -41,8 +41,15 @@ export interface WatchRequest extends ProcessIdentity {
   readonly source: Address;
 }
 
-/** The watch is held; it has ended and may be tried again; or the member allows no such watch. */
-export const WATCH_STATUS = { held: 0, later: 1, never: 2 } as const;
+export const WATCH_STATUS = {
+  held: 0,
+  /** The watch has ended, and may be tried again. */
+  later: 1,
+  /** The member allows no such watch. */
+  never: 2,
+  /** The watch is held, but datagrams may no longer reach the member. */
+  retest: 3,
+} as const;
 
 export interface WatchAnswer extends ProcessIdentity {
   readonly type: "watchAnswer";
@@ -77,14 +84,7 @@ export interface CrashVerdict {
   readonly rttMs: number;
 }
 
-/** States that the claims of `node` from this incarnation onwards are those of a new process. */
-export interface RestartNotice {
-  readonly type: "restart";
-  readonly node: string;
-  readonly incarnation: Incarnation;
-}
-
-export type CrashMessage = WitnessRequest | Testimony | CrashVerdict | RestartNotice;
+export type CrashMessage = WitnessRequest | Testimony | CrashVerdict;
 
 /** The number of other members that must agree with a watcher, if so many exist. */
 export const WITNESSES_NEEDED = 2;
@@ -129,7 +129,6 @@ export const CRASH_MESSAGES: readonly MessageType<CrashMessage>[] = [
     witnesses: list(node, 1 + WITNESSES_NEEDED),
     rttMs: uint16(),
   }),
-  channelMessage<RestartNotice>(ADDRESSED, 10, "restart", { node, incarnation }),
 ];
 
 const MAX_WATCH_MESSAGE_BYTES = 1024;

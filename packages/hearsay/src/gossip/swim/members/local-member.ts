@@ -6,6 +6,7 @@
 import { utf8Size } from "../../../core/codec/index.ts";
 import { formatChannels, NO_CHANNELS, optionError, RELEASE } from "../../../core/kernel/index.ts";
 import type { ChannelSet, Incarnation } from "../../../core/kernel/index.ts";
+import { nameHash } from "../addressee.ts";
 import {
   CAPABILITY_TAG,
   CLUSTER_TAG,
@@ -14,6 +15,7 @@ import {
   DRAIN_LETTERS,
   encodeTags,
   FORMING,
+  processMarkOf,
 } from "../tags.ts";
 import type { DegradedReason, DrainState, Tags } from "../tags.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
@@ -32,6 +34,7 @@ interface LocalMemberInit {
   readonly cluster?: string | undefined;
   readonly isForming?: boolean | undefined;
   readonly knowsDraining?: boolean | undefined;
+  readonly knowsCrashes?: boolean | undefined;
 }
 
 export class LocalMember {
@@ -43,12 +46,13 @@ export class LocalMember {
   hasFirstState = false;
   /** Whether this node has left, after which it no longer refutes claims. */
   isLeaving = false;
-  /** The application's tags. This field and the next three make up the metadata. */
+  /** The application's tags. This field and the next four make up the metadata. */
   tags: Tags;
   /** The channels of the node's tenants, and whether the node is still forming its cluster. */
   channels: ChannelSet;
   drainState: DrainState | undefined;
   degradedReason: DegradedReason | undefined;
+  private readonly processMark: string;
   readonly #cluster: string | undefined;
 
   constructor(member: Member, init: LocalMemberInit = {}) {
@@ -56,6 +60,9 @@ export class LocalMember {
     this.tags = new Map(init.tags);
     this.channels = init.isForming === true ? FORMING : NO_CHANNELS;
     this.drainState = init.knowsDraining === true ? "serving" : undefined;
+    // The monotonic clock tells two processes apart that start within the same second.
+    const start = `${member.incarnation} ${member.stateChangedAt}`;
+    this.processMark = init.knowsCrashes === true ? processMarkOf(nameHash(start)) : "";
     this.#cluster = init.cluster;
   }
 
@@ -69,7 +76,8 @@ export class LocalMember {
    * @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE`
    */
   encodeMeta(tags: Tags = this.tags): Uint8Array {
-    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.degradedReason);
+    const { channels, drainState, degradedReason, processMark } = this;
+    return ownMeta(tags, channels, this.#cluster, drainState, degradedReason, processMark);
   }
 
   /**
@@ -138,6 +146,7 @@ export function ownMeta(
   cluster?: string,
   drainState?: DrainState,
   degraded?: DegradedReason,
+  processMark = "",
 ): Uint8Array {
   for (const key of [CAPABILITY_TAG, CLUSTER_TAG]) {
     const rule = `another name: ${key} is reserved by hearsay`;
@@ -147,6 +156,7 @@ export function ownMeta(
   const suffix =
     (drainState ? DRAIN_LETTERS[drainState] + DECLARES_RINGS_LETTER : "") +
     (degraded ? DEGRADED_LETTERS[degraded] : "") +
+    processMark +
     RELEASE;
   if (channels !== NO_CHANNELS) own.set(CAPABILITY_TAG, formatChannels(channels) + suffix);
   if (cluster !== undefined) own.set(CLUSTER_TAG, cluster);

@@ -22,6 +22,7 @@ import {
   conditionIn,
   decodeTags,
   drainStateIn,
+  haveDifferentProcesses,
 } from "../tags.ts";
 import type { Tags } from "../tags.ts";
 import { OWN_VERSIONS, equalBytes } from "../versions.ts";
@@ -65,11 +66,6 @@ export class Member {
    * stored. `History` owns this field.
    */
   isOwnHistory = false;
-  /**
-   * The incarnation at which the application last learned of a new process with this name, from a
-   * join, a move or a restart.
-   */
-  listedSince: Incarnation;
 
   constructor(
     aliveClaim: StoredClaim,
@@ -81,7 +77,7 @@ export class Member {
     this.peer = peer;
     this.address = address;
     this.aliveClaim = aliveClaim;
-    this.incarnation = this.listedSince = aliveClaim.incarnation;
+    this.incarnation = aliveClaim.incarnation;
     this.stateChangedAt = now;
     this.reason = reason;
   }
@@ -180,14 +176,15 @@ export function viewOf(member: Viewed): MemberView {
 }
 
 /**
- * Returns whether the metadata differs only in the capability `FORMING`, or in whether the member
- * is degraded. Applications get no event for such a change.
+ * Returns whether the metadata differs only in the capability `FORMING`, in whether the member is
+ * degraded, or in the mark of its process. Such a change is no change of tags.
  */
 export function isSilentChange(before: Uint8Array | undefined, after: Uint8Array): boolean {
-  if (before === undefined) return false;
+  if (before === undefined || equalBytes(before, after)) return false;
   const channels = channelsIn(before) ^ channelsIn(after);
-  if (channels === 0 ? conditionIn(before) === conditionIn(after) : channels !== FORMING)
-    return false;
+  if (channels !== 0 && channels !== FORMING) return false;
+  const hasNewCondition = conditionIn(before) !== conditionIn(after);
+  if (channels === 0 && !hasNewCondition && !haveDifferentProcesses(before, after)) return false;
   if (drainStateIn(before) !== drainStateIn(after)) return false;
   const [old, present] = [tagsOf(before), tagsOf(after)];
   return old.size === present.size && [...old].every(([key, value]) => present.get(key) === value);

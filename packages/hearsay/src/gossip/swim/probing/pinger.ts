@@ -47,6 +47,8 @@ interface PingerInit {
   readonly peers: Peers;
   /** Returns the ack payload to use while the application has not set one. */
   readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
+  /** Called when a further member turns out to answer only over TCP. */
+  readonly blocked?: () => void;
 }
 
 export class Pinger implements ProberEffects, RelayEffects {
@@ -61,6 +63,7 @@ export class Pinger implements ProberEffects, RelayEffects {
   readonly #config: MembershipConfig;
   readonly #peers: Peers;
   readonly #defaultPayload: PingerInit["ackPayload"];
+  readonly #blocked: PingerInit["blocked"];
   readonly #call: CurrentCall;
   readonly #table: MemberTable;
   readonly #local: LocalMember;
@@ -78,6 +81,7 @@ export class Pinger implements ProberEffects, RelayEffects {
     this.#config = config;
     this.#peers = init.peers;
     this.#defaultPayload = init.ackPayload;
+    this.#blocked = init.blocked;
     this.#call = call;
     this.#table = table;
     this.#local = local;
@@ -208,6 +212,7 @@ export class Pinger implements ProberEffects, RelayEffects {
 
   reachableByTcp(target: Member): void {
     if (!this.areStreamsOnly(target)) {
+      if (!this.udpWatch.isBlocked(target)) this.#blocked?.();
       return this.udpWatch.handleTcpOnlyAck(target, this.#call.now, this.#call.effects);
     }
     // UDP is not in use, so it cannot be blocked. Instead, the link that should have carried the

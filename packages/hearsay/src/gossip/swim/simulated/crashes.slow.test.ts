@@ -32,6 +32,14 @@ describe("all members know of a crash", () => {
     });
   });
 
+  test("within 1 s if the platform reports it to the watchers first", () => {
+    const setUp = { size: 40, network: { latencyMs: 50 }, options: { discovery: "auto" } } as const;
+    return crashScene(setUp, async ({ cluster, deaths, msUntilKnown }) => {
+      expect(await msUntilKnown("n1", () => cluster.kill("n1"))).toBeLessThan(400);
+      expect(new Set(deaths.map(({ reason }) => reason.type))).toEqual(new Set(["exited"]));
+    });
+  });
+
   test("and its keys, requests and presence follow", () => {
     const program = (node: HearsayNode) => {
       node.ring("shards");
@@ -96,6 +104,16 @@ describe.for([2, 3, 8])("among %i members, nobody is declared dead because of", 
       await cluster.sleep("115s");
       expect(deaths).toEqual([]);
       expect(await msUntilKnown("n1", () => cluster.kill("n1"))).toBeLessThan(1000);
+    }));
+
+  test("a restarting proxy, after a firewall has begun to block UDP", () =>
+    crashScene({ size }, async (scene) => {
+      const { cluster, deaths } = scene;
+      cluster.links.block("udp", around(scene, "n1"));
+      await cluster.sleep("20s");
+      cluster.restartProxy("n1", 500);
+      await cluster.sleep("20s");
+      expect(deaths).toEqual([]);
     }));
 
   test.for([

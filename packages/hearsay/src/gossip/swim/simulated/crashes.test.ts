@@ -62,6 +62,12 @@ describe("all members know of a crash", () => {
     }));
 });
 
+test("a node that stops is known to have exited, and not to have crashed", () =>
+  crashScene({ size: 6 }, async ({ cluster, deaths, msUntilKnown }) => {
+    expect(await msUntilKnown("n1", () => cluster.node("n1").stop())).toBeLessThan(1000);
+    expect(new Set(deaths.map(({ reason }) => reason.type))).toEqual(new Set(["exited"]));
+  }));
+
 test("a report of the platform that comes after the verdict changes the reason", () => {
   const exited = new Set<string>();
   const names = ["n0", "n1", "n2", "n3", "n4", "n5"];
@@ -104,6 +110,22 @@ describe("a restart under the old name causes one event on every member", () => 
       expect(informed.toSorted()).toEqual(others.map((node) => node.name));
     }),
   );
+
+  test("also if all seeds restart together, and one member misses the first news", () =>
+    crashScene({ size: 5, options: { seeds: ["n0", "n1"] } }, async ({ cluster }) => {
+      const seen: string[] = [];
+      for (const node of cluster.nodes.slice(2)) {
+        node.on("update", ({ member, reason }) => seen.push(`${member.name} ${reason.type}`));
+      }
+      cluster.links.isolate(["n4"]);
+      await Promise.all([cluster.restart("n0"), cluster.restart("n1")]);
+      await cluster.sleep("1s");
+      cluster.repair();
+      await cluster.sleep("1m");
+      expect(seen.toSorted()).toEqual(
+        ["n0", "n0", "n0", "n1", "n1", "n1"].map((name) => `${name} restarted`),
+      );
+    }));
 
   test("also without UDP, and for a second restart within the same second", () =>
     crashScene({ size: 3, options: { tcpOnly: true } }, async ({ cluster }) => {
