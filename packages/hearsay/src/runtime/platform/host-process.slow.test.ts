@@ -161,8 +161,8 @@ describe.skipIf(process.platform === "win32")("a member", () => {
 
   test("is dead when a new process has its address, also with seeds", async () => {
     // A verdict of witnesses would come before the successor's evidence.
-    const options = { membership: { watches: false } };
-    const { child, line: address, launch, reasons } = await pair("", options);
+    const unwatched = { membership: { watches: false } };
+    const { child, line: address, launch, reasons } = await pair("", unwatched);
     child.kill("SIGKILL");
     await once(child, "exit");
     expect(reasons).toEqual([]);
