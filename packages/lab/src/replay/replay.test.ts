@@ -17,7 +17,14 @@ import { until } from "@hearsay/terminal/test/processes";
 let folder = "";
 let file = "";
 
-const QUICK = { probeIntervalMs: 100, probeTimeoutMs: 50, suspicionMult: 2, gossipIntervalMs: 20 };
+/** Without watches, the recording shows a failed probe and a suspicion. */
+const QUICK = {
+  probeIntervalMs: 100,
+  probeTimeoutMs: 50,
+  suspicionMult: 2,
+  gossipIntervalMs: 20,
+  watches: false,
+};
 
 const sees = (node: HearsayNode, state: string): Promise<void> =>
   until(() => {

@@ -46,14 +46,12 @@ function objectionsTo(...reports: Report[]): string[] {
   });
 }
 
-test("the checker accepts a crash, and the restart of an alive or suspect member", () => {
+test("the checker accepts a crash, and the restart of an alive member", () => {
   expect(objectionsTo(SUSPECTED, ["fail", "dead", SUSPECTED[2]])).toEqual([]);
   expect(objectionsTo(["update", "alive", RESTARTED])).toEqual([]);
-  expect(objectionsTo(SUSPECTED, ["update", "suspect", RESTARTED])).toEqual([]);
 });
 
 test.each<[Report, string]>([
-  [["update", "suspect", RESTARTED], "which was alive"],
   [["update", "suspect", { type: "tagsSet" }], "whose state is suspect"],
   [["fail", "dead", RESTARTED], "because of a restart"],
   [["leave", "left", crashed("b", "b")], "because of a crash"],

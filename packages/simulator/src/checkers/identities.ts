@@ -71,8 +71,6 @@ export class Metadata implements Checker {
     // Skip other events, because a member can be suspected or declared dead under an incarnation
     // whose address and tags are not yet known.
     if (type !== "join" && type !== "alive" && type !== "update") return undefined;
-    // For the same reason, skip the restart of a suspect.
-    if (member.state === "suspect") return undefined;
     const { name, incarnation } = member;
     const highest = this.#highest.get(name) ?? -1;
     if (reason.type === "started" && incarnation <= highest) this.#reusedUpTo.set(name, highest);

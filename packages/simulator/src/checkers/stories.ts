@@ -5,8 +5,6 @@
  *                           │ ◀── alive ───────── │                 ▲       (a higher incarnation)
  *                           └──── fail, leave ────┴─────────────────┘
  *
- * An `update` changes no state. It concerns an alive member, except that a restart can also be
- * reported while the new process is suspect.
  * @module
  */
 import type {
@@ -48,8 +46,6 @@ const TRANSITIONS: Readonly<Record<MemberEventType, Transition>> = {
   fail: { from: ["alive", "suspect"], to: "dead" },
 };
 
-const RESTART_OF_SUSPECT: Transition = { from: ["suspect"], to: "suspect" };
-
 /**
  * Checks that each membership event is consistent with the observer's earlier events, occurs once,
  * and never lowers an incarnation.
@@ -71,9 +67,8 @@ export class Stories implements Checker {
 
   event({ node, event }: WorldEvent): string | undefined {
     if (!(event.type in TRANSITIONS)) return undefined;
-    const { type, member, reason } = event as MemberEvent;
-    const isSuspectRestart = reason.type === "restarted" && member.state === "suspect";
-    const transition = isSuspectRestart ? RESTART_OF_SUSPECT : TRANSITIONS[type];
+    const { type, member } = event as MemberEvent;
+    const transition = TRANSITIONS[type];
     this.looks++;
     const reported = this.#lastEventsOf(node);
     const { name, incarnation } = member;

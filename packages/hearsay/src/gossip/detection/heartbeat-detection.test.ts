@@ -160,6 +160,8 @@ test("who has left is forgotten at once, who failed when T_cleanup is over, and 
   bench.heartbeats(["a", EPOCH], ["b", EPOCH]);
   bench.down("a", "left");
   bench.down("b", "failed");
+  // Membership can forget a crashed member before this detector has judged it.
+  bench.down("b", "forgotten");
   expect(bench.machine.judgements(bench.now).map(({ name }) => name)).toEqual(["b"]);
   expect(bench.runUntil(9000).told).toEqual(["failed b"]);
   expect(bench.machine.judgement("b", bench.now)?.state).toBe("failed");

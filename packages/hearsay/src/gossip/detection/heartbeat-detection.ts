@@ -483,10 +483,10 @@ export class HeartbeatDetection implements Tenant<HeartbeatMessage> {
       case "peerDown": {
         const row = this.rows.get(this.#peers.nameOf(signal.peer));
         if (row === undefined || row.peer !== signal.peer) return;
-        // The detector keeps judging a member that the membership protocol has declared dead, so
-        // that the detector's opinion is independent.
+        // The detector keeps judging a member that the membership protocol has declared dead, and
+        // has perhaps forgotten, so that the detector's opinion is independent.
         if (signal.reason === "failed") row.gone = true;
-        else this.#forget(row);
+        else if (!(row.gone && signal.reason === "forgotten")) this.#forget(row);
         return;
       }
       default:
