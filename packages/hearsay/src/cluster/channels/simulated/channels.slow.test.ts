@@ -162,9 +162,11 @@ test("a channel that is closed and opened again at once goes on", async () => {
 });
 
 test("a member that is up gets values, also from a node that still waits for its seeds", async () => {
-  await withTrio(async ([a], cluster) => {
+  await withTrio(async ([a, b, c], cluster) => {
+    // A third member would report the exit of the first process, and so end the conversation.
+    await c.close();
     listen(a);
-    const { heard } = listen(cluster.node("b"));
+    const { heard } = listen(b);
     await cluster.sleep("1s");
     await cluster.kill("a");
     const again = await cluster.launch({ name: "a", seeds: ["10.9.9.9:1"] });
