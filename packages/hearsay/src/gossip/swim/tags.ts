@@ -6,7 +6,7 @@
  *
  * Two tags belong to hearsay. `hs` lists the channels that a node reads, and ends with its release
  * number, as in `mt10`. A node of `createNode` puts the mark of its process between them, as in
- * `mt48213.10`. A node without this tag is a plain memberlist or Serf node, and gets only
+ * `mt48213_10`. A node without this tag is a plain memberlist or Serf node, and gets only
  * messages that such nodes understand. `hc` holds the name of the cluster, if the cluster has one.
  * @module
  */
@@ -70,7 +70,7 @@ export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
 const RELEASE_DIGITS = /(?<!\d)\d{1,3}$/u;
 
 /** The five digits that tell the processes of one name apart. */
-const PROCESS_MARK = /\d{5}\./u;
+const PROCESS_MARK = /\d{5}_/u;
 
 /** The key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
@@ -154,7 +154,7 @@ export function capabilitiesIn(meta: Uint8Array | undefined): {
 
 /** Formats a process mark. Two processes get the same mark with a probability of 1 in 100,000. */
 export function processMarkOf(hash: number): string {
-  return `${String(hash % 100_000).padStart(5, "0")}.`;
+  return `${String(hash % 100_000).padStart(5, "0")}_`;
 }
 
 /** Whether two claims of one member come from different processes, as far as their marks show. */

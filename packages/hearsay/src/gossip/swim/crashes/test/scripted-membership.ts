@@ -26,7 +26,7 @@ export type Host = "running" | "paused" | "crashed" | "proxied" | "silent";
 
 const METAS = {
   current: ownMeta(new Map(), channelBit(ADDRESSED)),
-  restarted: ownMeta(new Map(), channelBit(ADDRESSED), undefined, undefined, undefined, "12345."),
+  restarted: ownMeta(new Map(), channelBit(ADDRESSED), undefined, undefined, undefined, "12345_"),
   previous: encodeTags(new Map([[CAPABILITY_TAG, ADDRESSED]])),
   tcpOnly: encodeTags(new Map([[CAPABILITY_TAG, `${ADDRESSED}z${RELEASE}`]])),
   serf: new Uint8Array(0),
