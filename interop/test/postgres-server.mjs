@@ -108,6 +108,8 @@ export class PostgresServer {
     const pool = new Pool({ ...this.connection, ...options });
     // Idle connections report the death of the server here.
     pool.on("error", () => {});
+    // The pool does not listen for errors of a client that a test has checked out.
+    pool.on("connect", (client) => client.on("error", () => {}));
     this.#pools.push(pool);
     return pool;
   }
