@@ -9,7 +9,8 @@ import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cl
 const NODES = hasTurn(6) ? 150 : 30;
 const ZONES = 3;
 
-// The budgets of packets follow from docs/protocols/: directory.md, sessions.md and healing.md.
+// The budgets of packets follow from docs/protocols/: directory.md, sessions.md, healing.md and
+// crashes.md.
 const { lan } = MEMBERSHIP_PRESETS;
 /** Gossip, a probe with its indirect probes, and a summary of the maps with its reply. */
 const DATAGRAMS_PER_SECOND =
@@ -20,6 +21,8 @@ const DATAGRAMS_PER_SECOND =
 const TREE_LEVELS = Math.log2(NODES);
 /** Two each for the handshake, the hellos, the sessions' pongs, the first comparison, and the end. */
 const CONNECTION_PACKETS = 10;
+/** A node dials two watches, and accepts as many. */
+const WATCHES = 2;
 
 /** Counts all datagrams and segments. Nodes have their numbers in the order of their start, and their zones in turn. */
 class Meter {
@@ -160,9 +163,9 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
     expect(stale).toBeLessThan(TREE_LEVELS * (partitionSeconds / 4) * (1 + 3 / 2));
     const healing = await busiestSecond(hasAll);
     expect(healing.datagrams).toBeLessThan(DATAGRAMS_PER_SECOND);
-    // Stale frames get resets, and must not be amplified. A node also dials its tree again,
+    // Stale frames get resets, and must not be amplified. A node also dials its tree and its watches again,
     // exchanges state in one round of healing, and compares its map once.
-    const dials = TREE_LEVELS + lan.reconnectNodes + 1;
+    const dials = TREE_LEVELS + WATCHES + lan.reconnectNodes + 1;
     expect(healing.segments).toBeLessThan(stale + dials * CONNECTION_PACKETS);
 
     let isDeployed = false;
@@ -187,8 +190,10 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
     // the multicast's acknowledgement and the transport's.
     const multicastSegments = 3 * 3;
     // The peers of the old process dial substitutes, and the new process gets its 2 log₂ n links. The
-    // hand-over, the check of the exit, the join and the first copy need one connection each.
-    const connectionSegments = ((2 * 2 * TREE_LEVELS + 4) * CONNECTION_PACKETS) / NODES;
+    // hand-over, the check of the exit, the join and the first copy need one connection each. The
+    // old process's watchers dial substitutes too, and the new process gets its watches.
+    const connections = 2 * 2 * TREE_LEVELS + 4 + 3 * WATCHES;
+    const connectionSegments = (connections * CONNECTION_PACKETS) / NODES;
     expect(deployment.segments).toBeLessThan(
       replacedPerSecond * (multicastSegments + connectionSegments),
     );
