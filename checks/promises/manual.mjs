@@ -33,7 +33,7 @@ const TYPED = /^packages\/|^docs\/(?:recipes\/|production|monitoring|protocols\/
  * The examples that print the times of one seeded run, which a change of a protocol has moved. They
  * must print today's output. The changelog names each; empty this list with the next baseline.
  */
-const OTHER_FIGURES = new Set(["scuttlebutt.ts"]);
+const OTHER_FIGURES = new Set(["failure-detectors.ts", "scuttlebutt.ts"]);
 
 /** The examples and guides import frameworks, and call commands, that only the workspace has. */
 const modules = join(root, "node_modules");
