@@ -24,7 +24,7 @@ function setUp(changes: object = {}) {
   };
   const withdraw = vi.fn<() => Promise<void>>(after(10));
   const membership = { livingPeers: () => [1], members: () => [{ name: "b", state: "alive" }] };
-  const running = { membership, seeds: { withdraw } };
+  const running = { membership, seeds: { discovery: { withdraw } } };
   const subsystems = { ...parts, need: (name: keyof typeof parts) => parts[name] };
   const drain = new Drain(
     { running, subsystems, calls: parts.calls, request: after(10) } as never,

@@ -68,7 +68,7 @@ export class Drain {
     void this.#flushMessages();
     // The last instance stays listed in discovery, so that its successor can find it.
     if (this.#isAnnounced && this.#withdrawal === undefined && this.#hasStayingMember()) {
-      this.#withdrawal = running.seeds.withdraw?.().then(() => (this.#isWithdrawn = true));
+      this.#withdrawal = running.seeds.discovery?.withdraw().then(() => (this.#isWithdrawn = true));
     }
   }
 

@@ -193,8 +193,7 @@ export class Lifecycle implements ShutdownNode {
     const result = await join.finally(() => this.#joins.delete(join));
     const running = this.#running;
     if (result.contacted.length > 0 && running !== undefined && knowsOthers(running.membership)) {
-      running.seeds.joinedByHand?.(result.contacted);
-      this.subsystems.readiness.become("joined");
+      running.seeds.joinedByHand(result.contacted);
     }
     return result;
   }
@@ -325,12 +324,12 @@ export class Lifecycle implements ShutdownNode {
     // withdraws from discovery last.
     const withdraw = (): unknown => {
       const { by, successorOverdue } = this.subsystems.readiness;
-      const withdrawn = by && seeds.withdraw?.();
+      const withdrawn = by && seeds.discovery?.withdraw();
       return withdrawn && successorOverdue
         ? Promise.race([withdrawn, successorOverdue])
         : withdrawn;
     };
-    if (seeds.withdraw !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
+    if (seeds.discovery !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
     // Install the signal handlers before the first contact with the cluster. Until then, a signal
     // can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();
@@ -426,14 +425,13 @@ export class Lifecycle implements ShutdownNode {
 
   #onEvent(event: NodeEvent): void {
     if (settle(event as Outcome, this.#commands)) return;
-    if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
+    if (event.type === "seedsWanted") return this.#running?.seeds.wanted();
     if (event.type === "processWanted") {
       return void this.#running?.exits.check((event as ProcessWanted).process);
     }
     if (event.type === "join") this.#checkClusterName(event as MemberEvent);
     if (this.subsystems.deliver(event)) return;
     if (event.type === "degradedChanged") return;
-    if (event.type === "join") this.#running?.seeds.memberJoined?.();
     const emitted = asHearsayEvent(event);
     this.emitter.emit(emitted);
     if (emitted.type === "conflict") reportConflict(this.#troubles, emitted);

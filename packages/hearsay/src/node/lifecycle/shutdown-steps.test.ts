@@ -20,7 +20,10 @@ function setUp(changes: object = {}, method: ShutdownMethod = "close") {
     livingPeers: () => peers,
   };
   const findSuccessor = vi.fn<(departed: string[]) => Promise<string[]>>(async () => ["b"]);
-  const running = { membership, seeds: { findSuccessor } };
+  const running = {
+    membership,
+    seeds: { discovery: { findSuccessor, withdraw() {}, endSearch() {} } },
+  };
   const handlers = new Set<Work>();
   const requests = {
     drain: vi.fn<() => Promise<void>>(async () => {}),

@@ -134,10 +134,10 @@ export class ShutdownSteps {
     const { seeds, membership } = this.#node.need();
     const isNeeded = maps?.hasDataInMemory === true || groups.hasDataInMemory;
     const isReady = readiness.by !== undefined && !groups.isLeaving;
-    if (isNeeded && isReady && seeds.findSuccessor !== undefined) {
+    if (isNeeded && isReady && seeds.discovery !== undefined) {
       const known = [...membership.members(), ...membership.gone(this.#context.clock.now())];
       const departed = known.filter(({ state }) => state === "dead" || state === "left");
-      readiness.successorSearch ??= seeds
+      readiness.successorSearch ??= seeds.discovery
         .findSuccessor(departed.map(({ address }) => address))
         .then((missed) => void this.#context.missedSuccessors.push(...missed));
     }
@@ -150,7 +150,7 @@ export class ShutdownSteps {
     return this.#deadline.wait(search, overdue).then((isFinished) => {
       this.#isSearching = !isFinished && this.#context.isClosing() && maps?.lacksSuccessor === true;
       if (isFinished || this.#isSearching) return undefined;
-      seeds.endSearch?.();
+      seeds.discovery?.endSearch();
       return this.#deadline.wait(search, limit);
     });
   }
@@ -332,7 +332,7 @@ export class ShutdownSteps {
   }
 
   withdrawFromDiscovery(limit: Limit): Promise<unknown> | undefined {
-    const withdrawn = this.#node.running?.seeds.withdraw?.();
+    const withdrawn = this.#node.running?.seeds.discovery?.withdraw();
     return withdrawn && this.#deadline.wait(withdrawn, limit);
   }
 
@@ -402,7 +402,7 @@ export class ShutdownSteps {
       if (maps?.lacksSuccessor !== true) break;
       if (await this.#deadline.wait(search, this.#deadline.limit("flush", ROUND_TRIP_MS))) break;
     }
-    this.#node.running?.seeds.endSearch?.();
+    this.#node.running?.seeds.discovery?.endSearch();
     await this.flushWrites(this.#deadline.limit("laterWork"));
   }
 

@@ -138,8 +138,11 @@ function play(
     machine: { isSendingSlowly: () => clock.now() < (scene.sendsUntil ?? 0) },
     membership: { memberCount, members: () => [], gone: () => [], livingPeers: () => [] },
     seeds: {
-      findSuccessor: () => call("find successor").then(() => (isJoining ? ["a successor"] : [])),
-      withdraw: () => call("withdraw"),
+      discovery: {
+        findSuccessor: () => call("find successor").then(() => (isJoining ? ["a successor"] : [])),
+        withdraw: () => call("withdraw"),
+        endSearch: () => {},
+      },
     },
   };
   const node = {

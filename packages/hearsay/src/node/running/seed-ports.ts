@@ -10,7 +10,7 @@ import type { Ports, Resolver } from "../../runtime/host/clock.ts";
 import { DEFAULT_PORT } from "../../runtime/options/network-options.ts";
 import type { ResolvedNodeOptions } from "../options/resolve-options.ts";
 import { isLoopbackAddress } from "../../runtime/discovery/address-guard.ts";
-import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";
+import type { JoinResult, JoinRounds } from "../../gossip/bootstrap/protocol/index.ts";
 
 type HostDependencies = Pick<Ports, "resolver" | "ownHosts">;
 type Join = (addresses: readonly Address[]) => Promise<JoinResult>;
@@ -66,14 +66,19 @@ export class SeedPorts implements Resolver {
     return [...tried.keys()];
   }
 
-  /** A seed counts as failed only if neither port answers, and never if it is this node. */
   async join(addresses: readonly Address[], join: Join): Promise<JoinResult> {
+    const rounds = this.rounds(addresses);
+    let round = rounds.next();
+    while (round.done !== true) round = rounds.next(await join(round.value));
+    return round.value;
+  }
+
+  /** A seed counts as failed only if neither port answers, and never if it is this node. */
+  *rounds(addresses: readonly Address[]): JoinRounds {
     const fallbacks = [...this.#fallbacks()].filter(([address]) => addresses.includes(address));
-    const first = await join(
-      addresses.filter((one) => !fallbacks.some(([other]) => other === one)),
-    );
+    const first = yield addresses.filter((one) => !fallbacks.some(([other]) => other === one));
     const due = fallbacks.filter(([, own]) => this.#isSelf(own) || !first.contacted.includes(own));
-    const second = await join(due.map(([address]) => address));
+    const second = yield due.map(([address]) => address);
     this.#answered = second.contacted;
     const contacted = new Set([...first.contacted, ...second.contacted]);
     const settled = new Set<string>();

@@ -21,14 +21,7 @@ import { ClusterNameGuard } from "./cluster-name-guard.ts";
 
 type Options = Pick<
   ResolvedNodeOptions,
-  | "name"
-  | "cluster"
-  | "seeds"
-  | "discovery"
-  | "database"
-  | "aloneAfterMs"
-  | "eventBuffer"
-  | "membership"
+  "name" | "cluster" | "discovery" | "database" | "eventBuffer" | "membership"
 >;
 
 export interface Ownership {
@@ -43,16 +36,7 @@ export interface Ownership {
 }
 
 export function makeOwnership(
-  {
-    name,
-    cluster,
-    seeds,
-    discovery,
-    database,
-    aloneAfterMs,
-    eventBuffer,
-    membership: asked,
-  }: Options,
+  { name, cluster, discovery, database, eventBuffer, membership: asked }: Options,
   { clock, rng }: Ports,
   host: NodeSubsystemHost,
   storage: ReplicaStorage | undefined,
@@ -62,17 +46,13 @@ export function makeOwnership(
   const { leaseMs } = timingOf(membership.probeIntervalMs);
   const readiness: Readiness = new Readiness({
     clock,
-    hasSeeds: seeds.length > 0,
     hasDiscovery: discovery !== undefined,
-    aloneAfterMs,
+    runner: () => host.running?.seeds,
     emit: (event) => host.emit(event),
-    changed: () => {
+    changed: (isMerged) => {
       const { driver, directory, exits } = host.running ?? {};
       exits?.name(false);
-      const hadPartialList = discovery !== undefined || readiness.hasSeveralLists;
-      if (hadPartialList && readiness.by === "joined" && directory !== undefined) {
-        driver?.command(directory.name, { type: "survey" });
-      }
+      if (isMerged && directory !== undefined) driver?.command(directory.name, { type: "survey" });
       rings.ready();
       groups.refresh();
     },

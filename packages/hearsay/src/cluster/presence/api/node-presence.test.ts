@@ -32,7 +32,7 @@ test.each([
     trouble: (error: Error) => void troubles.push(error),
     threw: () => expect.unreachable(),
   };
-  new NodePresence("a", host, { open } as never, { hasUnreached: false }).open();
+  new NodePresence("a", host, { open } as never, { coverage: "complete" }).open();
   listener.up?.("b");
   await expect(refusal).rejects.toThrow("refused");
   expect(troubles).toHaveLength(count);

@@ -56,7 +56,7 @@ export class NodePresence implements Subsystem {
   readonly #self: string;
   readonly #host: Pick<SubsystemHost, "calls" | "trouble" | "threw">;
   readonly #channels: NodeChannels;
-  readonly #readiness: Pick<Readiness, "hasUnreached">;
+  readonly #readiness: Pick<Readiness, "coverage">;
   readonly #watchers = new LazyMap<string, Set<Watcher>>();
   /** The members that are up, each with a flag that says whether all its entries have arrived. */
   readonly #members = new LazyMap<string, boolean>();
@@ -79,7 +79,7 @@ export class NodePresence implements Subsystem {
     self: string,
     host: Pick<SubsystemHost, "calls" | "trouble" | "threw">,
     channels: NodeChannels,
-    readiness: Pick<Readiness, "hasUnreached">,
+    readiness: Pick<Readiness, "coverage">,
   ) {
     this.#self = self;
     this.#host = host;
@@ -112,7 +112,7 @@ export class NodePresence implements Subsystem {
       if (this.#error === undefined) await this.open().whenReady();
     }
     if (this.#error !== undefined) throw this.#error;
-    if (!this.#readiness.hasUnreached) return;
+    if (this.#readiness.coverage === "complete") return;
     const message =
       "presence may be incomplete: this node has not reached its seeds or the instances that discovery lists. Their entries arrive when they become reachable";
     const error = new HearsayError("ERR_SEPARATED", message);

@@ -315,9 +315,9 @@ export class Topics implements Subsystem, TopicOwner {
   #isReady(name: string): boolean {
     const node = this.host.running as TopicNode | undefined;
     if (node === undefined || this.#undeclared.has(name)) return false;
-    const { by, hasUncertainList } = this.#readiness;
+    const { by, coverage } = this.#readiness;
     if (!node.directory.hasOthers) return by !== undefined;
-    if (this.#hasDiscovery ? by === undefined : hasUncertainList && by === undefined) return false;
+    if (coverage === "provisional") return false;
     const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }

@@ -95,8 +95,8 @@ describe("a node that meets members", () => {
   });
 
   test("is ready once when the program joins a member", () => {
-    const node = among(["silent"]).until(100).input({ type: "joinedByHand" });
-    node.input({ type: "joinedByHand" });
+    const node = among(["silent"]).until(100).input({ type: "joinedByHand", addresses: [] });
+    node.input({ type: "joinedByHand", addresses: [] });
     expect(node.until(60_000).ready).toEqual([ready("joined", 100)]);
   });
 });
@@ -190,7 +190,7 @@ describe("lookups", () => {
   test("of a ready node repeat twice a second until a registry has its entry", () => {
     const node = new ScriptedBootstrap({ list: "fails" }, REGISTRY).until(100);
     node
-      .input({ type: "joinedByHand" })
+      .input({ type: "joinedByHand", addresses: [] })
       .until(40_200)
       .set({ list: [0] })
       .until(46_000);

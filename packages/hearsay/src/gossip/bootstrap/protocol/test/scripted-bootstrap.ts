@@ -5,15 +5,16 @@
 import { Script } from "../../../../core/composition/test/script.ts";
 import type { Address, InstanceListing, Instant } from "../../../../core/kernel/index.ts";
 import { Bootstrap } from "../bootstrap.ts";
-import type { BootstrapEffects, BootstrapInput, BootstrapOptions } from "../bootstrap.ts";
+import type { BootstrapEffects, BootstrapInput } from "../bootstrap.ts";
 import type { JoinFailureKind, KnownMember } from "../candidates.ts";
+import type { ProviderEffects, ProviderOptions } from "../provider-search.ts";
 import type { AwaitedSuccessors } from "../successor-search.ts";
 
 /** `ready` and `forming` become members. `answers` adds no member: the address is a second one. */
 export type Behaviour = "ready" | "forming" | "answers" | "hangs" | JoinFailureKind;
 type List = readonly number[] | "fails" | "hangs";
 type Provider = Pick<ScriptedBootstrap, "list" | "overdue" | "isWhole" | "behaviour" | "members">;
-type Options = Partial<Pick<BootstrapOptions, "isRegistry" | "isExact" | "aloneAfterMs">>;
+type Options = Partial<Pick<ProviderOptions, "isRegistry" | "isExact" | "aloneAfterMs">>;
 
 /** A process is older than its node, so the machine must not count from 0. */
 const STARTED_AT = 1_000_000;
@@ -109,7 +110,7 @@ export class ScriptedBootstrap extends Script<Bootstrap> {
   }
 
   #handle(input: BootstrapInput): void {
-    this.machine.handle(input, this.now, this.rng, this.#effects);
+    this.machine.handle(input, this.now, this.rng, this.#effects as BootstrapEffects);
   }
 
   #answerLookup(): void {
@@ -132,7 +133,7 @@ export class ScriptedBootstrap extends Script<Bootstrap> {
     this.#handle({ type: "joinEnded", address, failure });
   }
 
-  readonly #effects: BootstrapEffects = {
+  readonly #effects: ProviderEffects = {
     ask: (ttlMs) => {
       this.asks.push({ at: this.#elapsed, ttlMs });
       this.react(() => this.#answerLookup());
@@ -146,7 +147,11 @@ export class ScriptedBootstrap extends Script<Bootstrap> {
       const sinceStart = (at: Instant): Instant => (at - STARTED_AT) as Instant;
       this.listings.push({ ...rest, askedAt: sinceStart(askedAt), asOf: sinceStart(asOf) });
     },
-    ready: (by, hasUnreached) => void this.ready.push({ at: this.#elapsed, by, hasUnreached }),
+    formed: () => {},
+    ready: (by) => {
+      const hasUnreached = by !== "alone" && this.machine.coverage(this.now) !== "complete";
+      this.ready.push({ at: this.#elapsed, by, hasUnreached });
+    },
     unanswered: (addresses, retryMs) => {
       this.unanswered.push({ at: this.#elapsed, hosts: addresses.map(hostAt), retryMs });
     },
