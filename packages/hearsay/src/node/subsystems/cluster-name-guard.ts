@@ -66,7 +66,7 @@ export class ClusterNameGuard implements Subsystem {
     // failure detector has forgotten.
     const cluster = this.#host.running?.agreement.cluster;
     for (const name of this.#others.keys()) {
-      if (cluster?.hasEnded(name) || cluster?.isExitedMember(name)) this.#others.delete(name);
+      if (cluster?.is(name, "stopped")) this.#others.delete(name);
     }
     const lead = 1 + this.#same.size - this.#others.size;
     if (lead > 0 || (lead === 0 && this.#cluster !== "")) return undefined;

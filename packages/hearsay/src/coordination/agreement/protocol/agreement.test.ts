@@ -240,9 +240,9 @@ test("a follower keeps its link to the leader until the session ends", () => {
   node.announce();
   expect(node.expectsB).toBe(true);
   node.sessionDown(B, "refused");
-  expect([node.expectsB, node.machine.cluster.isGone("b")]).toEqual([false, true]);
+  expect([node.expectsB, node.machine.cluster.is("b", "gone")]).toEqual([false, true]);
   node.ask();
-  expect(node.machine.cluster.isGone("b")).toBe(false);
+  expect(node.machine.cluster.is("b", "gone")).toBe(false);
 });
 
 test.for<[string, (node: Harness) => unknown]>([
@@ -319,7 +319,7 @@ test("forceLeave ends the wait for a missing witness", () => {
   node.command({ type: "dismiss", id: 1, name: "d" });
   expect([
     ring.awaited,
-    node.machine.cluster.isDismissed("d"),
+    node.machine.cluster.is("d", "dismissed"),
     node.history.eventsOf("memberDismissed"),
   ]).toMatchObject([undefined, true, [{ isKnown: true }]]);
 });
@@ -342,7 +342,7 @@ test("evidence of an exit brings forward a failed election", () => {
   const { deadline } = node.machine;
   node.signal("processExited", C, { process: "c" });
   expect(node.machine.deadline).toBeLessThan(deadline);
-  expect(node.machine.cluster.isGone("c")).toBe(true);
+  expect(node.machine.cluster.is("c", "gone")).toBe(true);
 });
 
 test("finding and losing a leader are each reported", () => {

@@ -108,7 +108,9 @@ test.for([
     const step = new LedRing();
     const { cluster } = step;
     step.down("b", reason);
-    expect([cluster.isGone("b"), cluster.hasEnded("b"), cluster.failedSince(0)]).toEqual(expected);
+    expect([cluster.is("b", "gone"), cluster.is("b", "ended"), cluster.failedSince(0)]).toEqual(
+      expected,
+    );
     expect(cluster.failedSince(1)).toEqual([]);
   },
 );
@@ -121,9 +123,9 @@ test.for([
   ([ms, isDismissed]) => {
     const step = new LedRing();
     step.cluster.dismiss("b", step.now);
-    expect(step.cluster.isDismissed("b")).toBe(false);
+    expect(step.cluster.is("b", "dismissed")).toBe(false);
     step.at(ms).down("b");
-    expect(step.cluster.isDismissed("b")).toBe(isDismissed);
+    expect(step.cluster.is("b", "dismissed")).toBe(isDismissed);
   },
 );
 
@@ -134,9 +136,9 @@ test("a member that joins again is neither gone nor removed", () => {
   step.exit("b");
   step.down("b");
   step.register("b");
-  expect(step.cluster.isGone("b")).toBe(false);
+  expect(step.cluster.is("b", "gone")).toBe(false);
   step.down("b");
-  expect(step.cluster.isDismissed("b")).toBe(false);
+  expect(step.cluster.is("b", "dismissed")).toBe(false);
 });
 
 test("an exit counts once, and an unnamed process never counts as exited", () => {
@@ -151,12 +153,12 @@ test("an exit counts once, and an unnamed process never counts as exited", () =>
 test("the death of an earlier peer with the same name does not affect a member", () => {
   const { cluster, now } = new LedRing();
   cluster.handle({ type: "peerDown", peer: 9 } as NodeSignal, "b", now);
-  expect(cluster.isGone("b")).toBe(false);
+  expect(cluster.is("b", "gone")).toBe(false);
 });
 
 test("a message from an exited member shows that it has a new process", () => {
   const step = new LedRing();
   step.exit("b");
   step.cluster.onMessageFrom("b", step.cluster.peerOf("b"));
-  expect(step.cluster.isGone("b")).toBe(false);
+  expect(step.cluster.is("b", "gone")).toBe(false);
 });

@@ -54,7 +54,7 @@ export class InstanceList {
    * between two lists or, if it stayed alive for a long time, belongs to another list.
    * @param aliveAt the time when the member last counted as alive
    */
-  hasLost(address: Address, aliveAt: Instant): boolean {
+  hasLost(address: Address, aliveAt: number): boolean {
     const { isExact, hasSelf, asOf = -Infinity, overdue = [] } = this.latest ?? {};
     if (!isExact || !hasSelf || this.trusted.has(address) || overdue.includes(address))
       return false;
@@ -78,7 +78,7 @@ export class InstanceList {
   /**
    * Returns the latest time at which an address that is not in `except` was dropped from the list.
    */
-  lastDroppedAt(except: ReadonlySet<Address>): Instant {
+  lastDroppedAt(except: { has(address: Address): boolean }): Instant {
     const drops = [...this.droppedAt].filter(([address]) => !except.has(address));
     return Math.max(...drops.map(([, at]) => at)) as Instant;
   }

@@ -1,15 +1,13 @@
 /**
  * The members that failed together although they were the majority of the cluster. While they are
- * silent, they may be on the other side of a partition, and may bootstrap a ring. `lost-seeds.ts`
- * does not cover this case if all running seeds are on this side.
+ * silent, they may be on the other side of a partition, and may bootstrap a ring. The electorate
+ * of a lost seed does not cover this case if all running seeds are on this side.
  * @see docs/protocols/recovery.md#a-lost-majority
  * @module
  */
 import { LazySet } from "../../../core/kernel/index.ts";
+import type { Fate } from "./fates.ts";
 import { isQuorum } from "./quorums.ts";
-
-/** What this node knows of a failed member now. */
-export type Fate = "silent" | "stopped" | "dismissed";
 
 export class LostMajority {
   /** The members that the cluster had before the loss, in the order of their names. */

@@ -37,7 +37,7 @@ export type ListObstacle =
   | {
       readonly type: "unanswered" | "silentSeeds";
       readonly addresses: readonly Address[];
-      /** The lost members that cause the obstacle. See `lost-seeds.ts` and `lost-majority.ts`. */
+      /** The lost seeds, or the members of a lost majority, that cause the obstacle. */
       readonly lost?: readonly string[];
     };
 

@@ -158,7 +158,7 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly offline?: OfflineState | undefined;
   /** The history id and term of the announcement that named the witnesses, if there was one. */
   readonly announcedIn?: HistoryTerm | undefined;
-  /** The lost seeds whose side may be the majority. See `lost-seeds.ts`. */
+  /** The lost seeds whose side may be the majority. See `ClusterState.outvotingSeeds`. */
   readonly lostSeeds?: readonly string[] | undefined;
   /** The silent members that were the majority of the cluster. See `lost-majority.ts`. */
   readonly lostMajority?: readonly string[] | undefined;

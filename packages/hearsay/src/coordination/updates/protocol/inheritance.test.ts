@@ -12,7 +12,7 @@ function memberOf(type: "leader" | "follower", mergedIn: number | undefined, has
   const map = newMapState("map", ring as unknown as MapStep["ring"]);
   const transfer = new Transfer();
   const outputs: string[] = [];
-  const cluster = { isGone: () => false, participates: () => true };
+  const cluster = { is: () => false, participates: () => true };
   const parts = { agreement: { cluster }, maps: { listedReplicas: () => ["b"] } };
   const effects = {
     notify: (event: { type: string }) => outputs.push(event.type),

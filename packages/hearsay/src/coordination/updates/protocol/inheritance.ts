@@ -120,5 +120,5 @@ function sourcesOf(
   // After a partition, the directory may not list the voters of the recovery yet.
   for (const { name, isVoter } of replicated?.epoch?.mergedIn === 0 ? replicated.members : [])
     if (isVoter && cluster.participates(name) && !role.lead?.closed.has(name)) names.add(name);
-  return [...names].filter((name) => !cluster.isGone(name));
+  return [...names].filter((name) => !cluster.is(name, "gone"));
 }

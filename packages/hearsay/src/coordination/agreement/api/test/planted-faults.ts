@@ -143,7 +143,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "evidence removes a voter whose votes are on a disk",
-    file: "recovery/discovery-check.ts",
+    file: "recovery/endings.ts",
     right: "(isVoter && process.hasDisk)",
     wrong: "false",
     scope: { ...LISTED, hasDisks: true, faults: [["crash ab"]] },
@@ -349,8 +349,8 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "forceLeave is forgotten if the member still counts as alive",
-    file: "agreement/protocol/cluster-state.ts",
-    right: "keepRecent(this.dismissedAlive, name, now);",
+    file: "agreement/protocol/fates.ts",
+    right: "this.#update(name, { dismissedAt: now });",
     wrong: ";",
     scope: { ...THREE, faults: [["kill a"], ["kill b"], ["forceLeave"]] },
     breaks: "a whole network settles",

@@ -205,7 +205,7 @@ function tryTakeOver(step: RingStep): void {
   const isGone = (voterId: number): boolean => {
     const member = ring.replicated?.members.find((one) => one.voterId === voterId);
     if (member === undefined) return true;
-    return cluster.isGone(member.name) || (member.run === leader?.run && !isInvited);
+    return cluster.is(member.name, "gone") || (member.run === leader?.run && !isInvited);
   };
   const others = voterIds.filter((voterId) => voterId !== ring.voterId && !isGone(voterId));
   const floor = Math.max(

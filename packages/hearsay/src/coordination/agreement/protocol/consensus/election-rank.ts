@@ -34,7 +34,7 @@ export function rankOf({ ring, cluster, self }: RingStep): number {
     return rank === -1 ? Math.min(all.length, MAX_RANKS) : rank;
   }
   const candidates = ring.replicated.members.filter(
-    ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
+    ({ name, isVoter }) => isVoter && !cluster.is(name, "gone") && isHealthy(name),
   );
   const rank = candidates.findIndex(({ voterId }) => voterId === ring.voterId);
   return rank === -1 ? candidates.length : rank;

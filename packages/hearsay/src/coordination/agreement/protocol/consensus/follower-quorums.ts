@@ -30,7 +30,7 @@ export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewM
   if (cluster.hasExited(member)) return true;
   const follower = lead.followers.get(name);
   if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
-  return cluster.isGone(name) || lead.closed.has(name) || lead.heartbeats > SILENT_HEARTBEATS;
+  return cluster.is(name, "gone") || lead.closed.has(name) || lead.heartbeats > SILENT_HEARTBEATS;
 }
 
 /** Whether the followers that satisfy `passes` form a quorum in each view that may be in force. */
@@ -47,7 +47,7 @@ export function hasQuorum(
   const isHere = ({ name, voterId }: ViewMember): boolean => {
     const follower = lead.followers.get(name);
     if (follower !== undefined) return follower.voterId === voterId;
-    if (cluster.isGone(name) || lead.closed.has(name)) return false;
+    if (cluster.is(name, "gone") || lead.closed.has(name)) return false;
     return cluster.live.has(name) || now < unlistedUntil(lead, timing);
   };
   return views.every((view) => {

@@ -32,7 +32,7 @@ export function isPassedOver({ ring, cluster, self }: CandidateFacts, member: st
     name !== self && cluster.isDegraded(name) && ring.unanswered.has(name);
   if (isLeased(ring.rule) || ring.replicated === undefined || !isUnresponsive(member)) return false;
   return viewsOf(ring.replicated).every((view) => {
-    const voters = view.filter(({ name, isVoter }) => isVoter && !cluster.isGone(name));
+    const voters = view.filter(({ name, isVoter }) => isVoter && !cluster.is(name, "gone"));
     return 2 * voters.filter(({ name }) => isUnresponsive(name)).length < voters.length;
   });
 }

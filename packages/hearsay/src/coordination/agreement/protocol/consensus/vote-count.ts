@@ -66,8 +66,8 @@ function supports(step: CandidateFacts, { term, answers }: Election, status: Rin
   // Without leases there are no heartbeats, so only the failure detector shows that a leader is
   // gone.
   const isAbandoned = isLeased(ring.rule)
-    ? cluster.isExitedMember(leaderName)
-    : cluster.isGone(leaderName) || isPassedOver(step, leaderName);
+    ? cluster.recordOf(leaderName).isExited === true
+    : cluster.is(leaderName, "gone") || isPassedOver(step, leaderName);
   return (isFree || isAbandoned) && !isAhead(position, statePositionOf(ring));
 }
 

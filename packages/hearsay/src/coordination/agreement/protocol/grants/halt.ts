@@ -78,7 +78,7 @@ export function isReachable(
   cluster: ClusterState,
   name: string,
 ): boolean {
-  if (!cluster.live.has(name) || cluster.isGone(name)) return false;
+  if (!cluster.live.has(name) || cluster.is(name, "gone")) return false;
   return !ring.unanswered.has(name);
 }
 
@@ -106,7 +106,7 @@ export function haltOf(
   // During a view change, both views count. Report the missing members of both, so that an operator
   // learns of all of them at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
-  const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.isDismissed(name));
+  const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.is(name, "dismissed"));
   const voters = [...new Map(needed.map((one) => [one.voterId, one])).values()];
   // Never report an earlier process of this node as missing. It cannot vote, but an operator can
   // neither bring it back nor remove it.
@@ -115,7 +115,7 @@ export function haltOf(
   if (missing.length > 0) {
     const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
     const words = `this node sees ${seen}, without ${listed(missing)}`;
-    const areRunning = missing.every((name) => cluster.live.has(name) && !cluster.isGone(name));
+    const areRunning = missing.every((name) => cluster.live.has(name) && !cluster.is(name, "gone"));
     const awaitsDisk = voters.some(
       (one) => !isSeen(one) && one.process?.hasDisk === true && cluster.hasExited(one),
     );

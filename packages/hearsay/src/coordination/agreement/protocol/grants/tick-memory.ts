@@ -131,7 +131,7 @@ export function watchExistingRing(step: RingStep): void {
   const { ring, cluster } = step;
   if (ring.replicated !== undefined) return;
   const hint = cluster.hintOf(ring.name);
-  if (hint !== undefined && !cluster.isGone(hint.leaderName)) noteExistingRing(step, hint.rule);
+  if (hint !== undefined && !cluster.is(hint.leaderName, "gone")) noteExistingRing(step, hint.rule);
   for (const name of ring.awaited ?? []) ring.memory.awaited.add(name);
 }
 

@@ -417,7 +417,7 @@ function awaitsSuccessor(
   const { pending } = roster.finalPoll;
   const isOutlived = [...lead.followers.values()].some((one) => outlivesRing(step, one));
   const endsAt = later(roster.finalPoll.endsAt, isOutlived ? timing.leaseMs : 0);
-  const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
+  const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.is(name, "gone");
   // A replica that was opened again is not eligible until it has copied the compacted records.
   const hasCandidate = [...lead.followers.values()].some(
     ({ settings }) => settings.isEligible || (!settings.isClosing && records.has(CHECKPOINTS_KEY)),

@@ -133,7 +133,8 @@ export function leaveRing(step: RingStep): void {
 function mayLackVoter({ ring: { replicated, disk, wallOrigin }, cluster }: RingStep): boolean {
   if (replicated === undefined || !disk.isUsed) return false;
   const bootstrappedAt = replicated.position.historyId / DRAWS_PER_MS - wallOrigin;
-  return viewsOf(replicated).flat().some(isPlaceholder) || cluster.hasFailureSince(bootstrappedAt);
+  const failed = cluster.namesWith((one) => one.state === "silent" && one.since >= bootstrappedAt);
+  return failed.length > 0 || viewsOf(replicated).flat().some(isPlaceholder);
 }
 
 /**

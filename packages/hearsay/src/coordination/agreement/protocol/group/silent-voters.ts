@@ -39,7 +39,7 @@ export function keepSilentVoters(
 
   const runs = new Set(proposed.map(({ run }) => run));
   const isBrieflySilent = ({ name, run }: ViewMember): boolean =>
-    runs.has(run) && !step.cluster.isGone(name);
+    runs.has(run) && !step.cluster.is(name, "gone");
   const isBack = (voter: ViewMember): boolean => {
     const follower = followerOfVoter(lead, voter);
     return follower !== undefined && isAnswering(follower);
@@ -83,7 +83,7 @@ function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): bool
   if (settings !== undefined) return !settings.isEligible || cluster.hasExited(settings);
   const answersAsAnotherVoter = lead.followers.has(name) || lead.closed.has(name);
   if (answersAsAnotherVoter || cluster.hasExited(voter)) return true;
-  return cluster.hasEnded(name) || isLongUnlisted(step, name);
+  return cluster.is(name, "ended") || isLongUnlisted(step, name);
 }
 
 /**

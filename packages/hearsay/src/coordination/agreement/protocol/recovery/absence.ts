@@ -2,8 +2,7 @@
  * Determines what happened to the members that are missing from an election, and whether they may
  * still act. Nothing here changes state.
  *
- * Invariant: silence alone never permits a recovery. A missing quorum must be explained by exits,
- * restarts, `forceLeave` or, under `"listed-majority"`, removals from discovery's list.
+ * Invariant: a missing quorum must be explained by the fates that `endings.ts` accepts.
  * @see docs/protocols/recovery.md
  * @module
  */
@@ -15,7 +14,8 @@ import { isLeased, isQuorum } from "../quorums.ts";
 import { hasObjection, supportersOf, votersOf } from "../consensus/vote-count.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
-import { exitOf, isDroppedByExactList, isUnlisted } from "./discovery-check.ts";
+import { isDroppedByExactList } from "./discovery-check.ts";
+import { absenteeOf, endingOf, isUnlisted } from "./endings.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** The voters that are gone with their state, and that may have had the only copies of a commit. */
@@ -48,22 +48,17 @@ export function explainAbsence(
   election: Election,
   replicated: ReplicatedState,
 ): Absence | undefined {
-  const { ring, cluster } = step;
+  const { ring } = step;
   const { rule } = ring;
   const { answers } = election;
   const voterIds = new Set(
     Array.from(supportersOf(step, election).values(), ({ voterId }) => voterId),
   );
-  const formerVoterIds = new Set(
-    Array.from(answers.values(), ({ formerVoterId }) => formerVoterId),
-  );
   const isPresent = ({ voterId }: ViewMember): boolean => voterIds.has(voterId);
   const isDismissed = (one: ViewMember): boolean =>
-    !isPresent(one) && cluster.isDismissed(one.name);
-  const isRestarted = (one: ViewMember): boolean => {
-    const isBack = answers.get(one.name)?.isStarting === false || formerVoterIds.has(one.voterId);
-    return isBack && !isPresent(one);
-  };
+    !isPresent(one) && endingOf(step, absenteeOf(one), "removed", answers) !== undefined;
+  const isRestarted = (one: ViewMember): boolean =>
+    !isPresent(one) && endingOf(step, absenteeOf(one), "restarted", answers) !== undefined;
   const mayBringUpdates = (one: ViewMember): boolean => {
     const hasDisk = ring.disk.keepsState && one.isVoter && one.process?.hasDisk === true;
     return hasDisk && !isPresent(one) && !isRestarted(one);
@@ -83,25 +78,21 @@ export function explainAbsence(
   const missing = areBack
     ? []
     : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
-  const unproven = missing.filter((one) => exitOf(step, one) === undefined);
-  if (!areBack) {
-    // A member whose `process` is unknown may have a disk.
-    const isCovered = cluster.instances.isExpected && rule !== "none";
-    if (!isCovered || remaining.flat().some(({ process }) => process === undefined))
-      return undefined;
-    const isGivenUp = ({ name, isVoter, process }: ViewMember): boolean =>
-      !(isVoter && process?.hasDisk === true) && isUnlisted(step, election, name);
-    if (!unproven.every(isGivenUp)) return undefined;
-  }
-  const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
+  const endings = missing.flatMap(
+    (one) => endingOf(step, absenteeOf(one), "stopped", answers) ?? [],
+  );
+  // A member whose `process` is unknown may have a disk.
+  const isUnknown = remaining.flat().some(({ process }) => process === undefined);
+  if (!areBack && (isUnknown || endings.length < missing.length)) return undefined;
+  const since = Math.max(ring.leaderlessSince, ...endings.map((one) => one.since));
   const isLost = (one: ViewMember): boolean =>
     isRestarted(one) || isDismissed(one) || missing.includes(one);
   const intact = intactVoters(election, replicated);
   const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !intact.has(one.voterId);
   const lostView = views.find((view) => view.length > 0 && decides(view, mayBeAhead));
   const lost = lostView?.filter((one) => one.isVoter && mayBeAhead(one) && isLost(one)) ?? [];
-  const cause =
-    unproven.length > 0 ? "unlisted" : lost.some(isDismissed) ? "dismissed" : "restarted";
+  const isUnproven = endings.some(({ fate }) => fate === "unlisted");
+  const cause = isUnproven ? "unlisted" : lost.some(isDismissed) ? "dismissed" : "restarted";
   const names = lost.map(({ name }) => name);
   return {
     loss: names.length > 0 ? { cause, names } : undefined,
@@ -122,18 +113,15 @@ function intactVoters({ answers }: Election, { members }: ReplicatedState): Set<
 
 /** Whether the ring may still be running on a witness (a voter that an announcement has named). */
 function isAwaited(step: CandidateFacts, election: Election, name: string): boolean {
-  const { ring, cluster } = step;
-  if (election.answers.has(name) || cluster.hasEnded(name)) return false;
-  const isCovered = cluster.instances.isExpected && ring.rule !== "none";
+  const { answers } = election;
+  if (answers.has(name) || step.cluster.is(name, "ended")) return false;
   const processes = witnessProcesses(step, election, name);
-  if (!isCovered || processes.length === 0) return true;
-  const mayRun = processes.some((process) => cluster.exitedAt(process) === undefined);
-  return mayRun && !isUnlisted(step, election, name);
+  return endingOf(step, { name, processes }, "stopped", answers) === undefined;
 }
 
 /** Reports as lost the members whose disks this node waited for until an operator removed them. */
 export function dismissedDisks({ ring, cluster }: CandidateFacts): MemoryLoss | undefined {
-  const names = [...ring.memory.awaited].filter((name) => cluster.isDismissed(name));
+  const names = [...ring.memory.awaited].filter((name) => cluster.is(name, "dismissed"));
   return ring.disk.keepsState && names.length > 0 ? { cause: "dismissed", names } : undefined;
 }
 
@@ -144,7 +132,7 @@ export function mayShowState(
   name: string,
 ): boolean {
   const answer = answers.get(name);
-  if (answer === undefined) return !cluster.isDismissed(name);
+  if (answer === undefined) return !cluster.is(name, "dismissed");
   return answer.isStarting && !showsState(answer);
 }
 
@@ -176,18 +164,18 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const { ring, cluster, self } = step;
   if (typeof ring.rule === "number") return [];
   const isMissing = (name: string): boolean =>
-    !election.answers.has(name) && !cluster.hasEnded(name);
+    !election.answers.has(name) && !cluster.is(name, "ended");
   const failed = cluster
     .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
-    .filter((name) => !isUnlisted(step, election, name));
+    .filter((name) => !isUnlisted(step, election.answers, name));
   const unmet = cluster.instances.isExpected ? [] : cluster.unmetVoters(self);
   // A live member that has not answered counts as missing, because it may be partitioned and not
   // yet declared dead. The exception is a member that does not take part in agreement.
   const cannotAnswer = (name: string): boolean =>
-    !cluster.isGone(name) && !cluster.participates(name) && !unmet.includes(name);
+    !cluster.is(name, "gone") && !cluster.participates(name) && !unmet.includes(name);
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
-  const live = [...cluster.live.keys()].filter((name) => !cluster.isExitedMember(name));
+  const live = [...cluster.live.keys()].filter((name) => !cluster.is(name, "exited"));
   const others = [...live, ...failed, ...unmet].filter(
     (name) => !isDroppedByExactList(step, election, name),
   );

@@ -6,9 +6,9 @@ import {
   bootstrapObstacle,
   isDroppedByExactList,
   isLongUnlisted,
-  isUnlisted,
   recoveryObstacle,
 } from "./discovery-check.ts";
+import { isUnlisted } from "./endings.ts";
 
 const ADDRESS_OF_C = "3" as Address;
 
@@ -64,7 +64,7 @@ test.for<RingCase>([
 ])("a voter is given up 20 seconds after it left the list, unless %s", ([, arrange]) => {
   const step = new LedRing();
   const verdicts = () => [
-    isUnlisted(step, step.election({ b: {} }), "c"),
+    isUnlisted(step, step.election({ b: {} }).answers, "c"),
     isLongUnlisted(step, "c"),
   ];
   step.ring.dropsUnlisted = true;
@@ -81,7 +81,7 @@ test.for([5999, 6000])("an unlisted voter counts until its lease has ended: %i m
   step.list("bc");
   step.list("b");
   step.at(30_000 + ms).list("b");
-  expect(isUnlisted(step, step.election({}), "c")).toBe(ms === 6000);
+  expect(isUnlisted(step, new Map(), "c")).toBe(ms === 6000);
 });
 
 test.for<[Partial<InstanceListing>, boolean]>([

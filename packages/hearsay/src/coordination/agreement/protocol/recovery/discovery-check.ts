@@ -12,16 +12,10 @@
  * @see docs/protocols/recovery.md
  * @module
  */
-import { later, SECOND_MS } from "../../../../core/kernel/index.ts";
+import { later } from "../../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
-import type { ViewMember } from "../replicated-state.ts";
 import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
-
-/**
- * Under `"listed-majority"`, a voter counts as gone when discovery has not listed it for this long.
- * A voter that has lost its quorum stops acting much earlier.
- */
-export const UNLISTED_MS: number = 20 * SECOND_MS;
+import { hasAnswerFromAddress, UNLISTED_MS } from "./endings.ts";
 
 /**
  * Returns the reason why the discovery check forbids this candidate to bootstrap the ring, if there
@@ -60,39 +54,6 @@ export function recoveryObstacle(
 }
 
 /**
- * Returns the time when this node learned that a member has exited. Returns `undefined` if no exit
- * is known, or if the member may return with its votes.
- */
-export function exitOf({ cluster }: CandidateFacts, member: ViewMember): Instant | undefined {
-  const { process, isVoter } = member;
-  return process === undefined || (isVoter && process.hasDisk)
-    ? undefined
-    : cluster.exitedAt(process.id);
-}
-
-/**
- * Whether a member counts as gone under `"listed-majority"`. The list must include this node, and
- * must be requested after the member has been unlisted for `UNLISTED_MS` and after its leases
- * ended.
- */
-export function isUnlisted(step: CandidateFacts, election: Election, name: string): boolean {
-  const { ring, cluster, timing } = step;
-  const { instances } = cluster;
-  const { latest } = instances;
-  if (!ring.dropsUnlisted || latest?.hasSelf !== true) return false;
-  const address = cluster.addressOf(name);
-  if (
-    address !== undefined &&
-    instances.has(address) &&
-    !hasAnswerFromAddress(step, election, name)
-  )
-    return false;
-  const since = (address && instances.unlistedSince(address)) ?? ring.leaderlessSince;
-  const leasesEndAt = later(ring.leaderlessSince, timing.graceMs);
-  return latest.askedAt >= Math.max(later(since as Instant, UNLISTED_MS), leasesEndAt);
-}
-
-/**
  * Whether a member has not answered, and an exact list has dropped it or another member has its
  * address. Such a member cannot bootstrap the ring elsewhere: if it is running, it reads the same
  * list, and waits for this node.
@@ -105,22 +66,13 @@ export function isDroppedByExactList(
   const { cluster, now } = step;
   const { isExact, hasSelf } = cluster.instances.latest ?? {};
   if (!isExact || !hasSelf || election.answers.has(name)) return false;
-  return cluster.isLostFromList(name, now) || hasAnswerFromAddress(step, election, name);
+  return cluster.isLostFromList(name, now) || hasAnswerFromAddress(step, election.answers, name);
 }
 
 /** Whether a bootstrap waits for members that the next exact list could drop. */
 export function isBlockedWithExactList({ ring, cluster }: CandidateFacts): boolean {
   const isWaiting = ring.replicated === undefined && ring.awaited !== undefined;
   return isWaiting && cluster.instances.latest?.isExact === true;
-}
-
-function hasAnswerFromAddress(
-  { cluster }: CandidateFacts,
-  { answers }: Election,
-  name: string,
-): boolean {
-  const address = cluster.addressOf(name);
-  return [...answers.keys()].some((other) => cluster.addressOf(other) === address);
 }
 
 function unansweredInstances(
@@ -134,9 +86,8 @@ function unansweredInstances(
   for (const name of answers.keys()) waiting.delete(cluster.addressOf(name) as Address);
   // A refused connection is no evidence of an exit. It accounts for an address only under
   // `"listed-majority"`, or if the last process at that address is known to have left or exited.
-  const vacated = cluster.vacatedAddresses;
-  for (const address of refusing)
-    if (ring.dropsUnlisted || vacated.has(address)) waiting.delete(address);
+  for (const address of ring.dropsUnlisted ? refusing : cluster.vacatedAmong(refusing))
+    waiting.delete(address);
   return waiting.size > 0 ? { type: "unanswered", addresses: [...waiting] } : undefined;
 }
 

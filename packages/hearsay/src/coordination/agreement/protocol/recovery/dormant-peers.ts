@@ -53,7 +53,7 @@ export function sendRoster(step: RingStep): void {
   const roster = cluster.isLarge ? [] : [self, ...others].toSorted();
   const version = JSON.stringify(roster);
   for (const name of cluster.isLarge ? partnersOf(step, others) : others) {
-    if (sent.get(name) === version || cluster.isGone(name)) continue;
+    if (sent.get(name) === version || cluster.is(name, "gone")) continue;
     sent.set(name, version);
     sendTo(step, name, { type: "dormant", roster, wantsReply: !received.has(name) });
   }

@@ -49,6 +49,6 @@ export function reportLostPredecessor(
   const { sighted, rule } = ring;
   forgetSighting(ring);
   if (sighted === undefined || sighted.historyId === historyId || !isLeased(rule)) return;
-  if (cluster.isGone(sighted.name) && !cluster.hasEnded(sighted.name))
+  if (cluster.is(sighted.name, "gone") && !cluster.is(sighted.name, "ended"))
     notify({ type: "ringMemoryLost", cause: "restarted", names: [sighted.name] });
 }

@@ -226,7 +226,7 @@ function bootstrap(
   const callers = missingCallers(facts, election);
   if (callers.length > 0) return wait("caller missing", callers);
   const names = namedWitnesses(election).filter(
-    (name) => !election.answers.has(name) && !cluster.hasEnded(name),
+    (name) => !election.answers.has(name) && !cluster.is(name, "ended"),
   );
   if (names.length === 0) {
     const loss = lost ?? dismissedDisks(facts);

@@ -45,7 +45,7 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
   for (const member of ring.replicated?.members ?? []) {
     const isSelf = member.run === ring.run;
     if (!member.isVoter && hasLeader) continue;
-    if (isPlaceholder(member) || cluster.isGone(member.name)) continue;
+    if (isPlaceholder(member) || cluster.is(member.name, "gone")) continue;
     // A voter behind a partition cannot call a seed that restarts on this side.
     if (!hasLeader && ring.unanswered.has(member.name)) continue;
     const address = isSelf ? cluster.address : cluster.addressOf(member.name);
@@ -101,7 +101,7 @@ export function missingCallers(facts: CandidateFacts, election: Election): strin
   if (!awaitsCall(facts, ring.leaderlessSince) || hasEstablishedAnswer(election)) return [];
   const older = [...cluster.seeds.olderMembers];
   if (older.some((name) => election.answers.has(name))) return [];
-  return older.filter((name) => !cluster.hasEnded(name) && !cluster.isExitedMember(name));
+  return older.filter((name) => !cluster.is(name, "stopped"));
 }
 
 /**
@@ -142,7 +142,7 @@ export function lostSeedObstacle(
     : [];
   const unknown = unaskedSuspects(facts, election);
   const lost = [...new Set([...own, ...reported, ...majority, ...unknown])].filter(
-    (name) => !answers.has(name) && !cluster.isDismissed(name),
+    (name) => !answers.has(name) && !cluster.is(name, "dismissed"),
   );
   return lost.length > 0
     ? { type: "silentSeeds", addresses: cluster.silentSeeds, lost }
@@ -175,7 +175,7 @@ export function reportedLosses(
   const seeds = cluster.outvotingSeeds(rule, (name) => name === self || cluster.live.has(name));
   const relayed = [...cluster.relayed.values()]
     .flatMap(({ ofMajority }) => ofMajority)
-    .filter((name) => !cluster.live.has(name) && !cluster.hasEnded(name));
+    .filter((name) => !cluster.live.has(name) && !cluster.is(name, "ended"));
   const lostMajority = [...new Set([...cluster.lostMajority, ...relayed])];
   const suspects = suspectsOf({ cluster, now });
   return {

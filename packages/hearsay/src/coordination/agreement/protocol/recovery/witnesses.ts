@@ -15,8 +15,8 @@ import type { HistoryTerm, RingStatus } from "../wire.ts";
 export function knownWitnesses(cluster: ClusterState, ring: string): KnownWitnesses {
   const hint = cluster.hintOf(ring);
   const relayed = cluster.relayed.get(ring);
-  if (relayed !== undefined) return relayed.known((name) => cluster.hasEnded(name));
-  const witnesses = hint?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
+  if (relayed !== undefined) return relayed.known((name) => cluster.is(name, "ended"));
+  const witnesses = hint?.witnesses.filter((name) => !cluster.is(name, "ended")) ?? [];
   const processOf = (name: string): string => hint?.processes[hint.witnesses.indexOf(name)] ?? "";
   const known = { witnesses, processes: witnesses.map(processOf) };
   if (hint === undefined || witnesses.length === 0) return known;
@@ -36,7 +36,7 @@ export function rememberWitnesses(
   if (!hasQuorums(ring.rule) || cluster.instances.isExpected || from === self) return;
   if (answer.position.historyId === 0) cluster.relayed.get(ring.name)?.forget(from);
   const isAway = (name: string): boolean =>
-    name !== self && !cluster.live.has(name) && !cluster.hasEnded(name);
+    name !== self && !cluster.live.has(name) && !cluster.is(name, "ended");
   if (!answer.witnesses.some(isAway)) return;
   const relayed = cluster.relayed.get(ring.name) ?? new RelayedWitnesses();
   keepRecent(cluster.relayed, ring.name, relayed);
@@ -84,6 +84,6 @@ export function lastKeepers({ ring, cluster }: RingFacts): string[] {
   if (!ring.disk.keepsState || ring.replicated !== undefined) return [];
   if (hint?.rule !== String(ring.rule)) return [];
   const { witnesses, processes } = hint;
-  if (!witnesses.every((name) => cluster.hasEnded(name))) return [];
-  return witnesses.filter((name, i) => processes[i] === "" && !cluster.isDismissed(name));
+  if (!witnesses.every((name) => cluster.is(name, "ended"))) return [];
+  return witnesses.filter((name, i) => processes[i] === "" && !cluster.is(name, "dismissed"));
 }

@@ -86,7 +86,7 @@ export class UpdatesNode extends Scripted<UpdatesProtocol, UpdatesEvent> {
       agreement: {
         cluster: {
           peerOf: () => NO_PEER,
-          isGone: (name: string) => this.gone.includes(name),
+          is: (name: string) => this.gone.includes(name),
           participates: () => true,
         },
         ring: () => (this.hasRing ? this.ring : undefined),
