@@ -152,7 +152,7 @@ export type ErrorCode =
   | "ERR_HALTED"
   /**
    * This node lost a lock or a job while its function was running. Another member may hold it now,
-   * so stop immediately.
+   * so stop immediately. As a `trouble` event, it reports a job that keeps losing its lease.
    */
   | "ERR_LEASE_LOST"
   /**

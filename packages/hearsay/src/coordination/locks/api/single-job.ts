@@ -36,6 +36,7 @@ import { noop } from "../../../runtime/noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import { JobFailures } from "./job-failures.ts";
 import type { JobFailure } from "./job-failures.ts";
+import { JobRestarts } from "./job-restarts.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** The status of a job that this node takes part in. */
@@ -95,6 +96,7 @@ export class SingleJob {
   readonly #ports: SingleJobPorts;
   readonly #idle: HaltWatch;
   readonly #failures: JobFailures;
+  readonly #restarts: JobRestarts;
   readonly #ended: Promise<void>;
   /** Resolves when the group has changed, or the job is stopped. */
   readonly #changed = new Waiters();
@@ -118,6 +120,7 @@ export class SingleJob {
     this.#ports = ports;
     this.#idle = new HaltWatch(ports.rings.clock, IDLE_MS, () => this.#reportIdle());
     this.#failures = new JobFailures(ports.rings.clock);
+    this.#restarts = new JobRestarts(name, ports.rings);
     this.#ended = ports.rings.host.calls.detached(() => this.#run());
   }
 
@@ -295,6 +298,7 @@ export class SingleJob {
     const attempt = this.#attempt;
     this.#attempt = undefined;
     attempt?.handle.release();
+    if (attempt?.isRunning === true) this.#restarts.aborted(signal.reason);
   }
 
   /** Resolves with the fencing token, or with `undefined` if the signal aborts first. */
