@@ -18,6 +18,8 @@ const CHANGE_MS = 2000;
 const IN_FLIGHT_MS = 200;
 /** The manual: a default ring recovers 20 s after discovery has dropped its missing voters. */
 const UNLISTED_MS = 20_000;
+/** The manual: a default ring continues within this time of a crash. */
+const CRASHED_MS = 9000;
 /** Detection, an election, and the end of the old leases. */
 const TAKEOVER_MS = 13_000;
 /** A first ring waits up to 30 s for a silent address, and then for its election. */
@@ -263,18 +265,29 @@ export class Census implements RingConditions {
     const heirMs = heir === undefined ? Infinity : calmMs(heir.startMs) + BOOTSTRAP_MS;
     if (service.names === "fixed" && heir !== undefined) return heirMs;
     if (this.#hasVotesOnDisk || this.#rule === "none") return Infinity;
+    const isDefault = this.#rule === "default" || this.#rule === "listed-majority";
+    if (isDefault && this.#isWatched(instance)) return exitMs + CRASHED_MS - TAKEOVER_MS;
     if (service.find === "kubernetes") return calmMs(exitKnownMs(this.#history, instance));
-    if (this.#rule !== "default" && this.#rule !== "listed-majority") return Infinity;
-    // The manual: a ring recovers when every listed instance has answered.
-    if (isStatic(service)) return this.#isListAnswered(atMs) ? heirMs : Infinity;
+    if (!isDefault) return Infinity;
+    // The manual: a ring recovers when its missing voters restart at their addresses.
+    if (isStatic(service)) return this.#hasPreviousRelease ? Infinity : heirMs;
     return calmMs(exitMs + (service.find === "dns" ? service.dropMs : EXPIRY_MS)) + UNLISTED_MS;
   }
 
-  #isListAnswered(atMs: number): boolean {
-    const { service, instances } = this.#history;
-    const runs = (machine: string) =>
-      instances.some((it) => it.machine === machine && it.runs(atMs));
-    return service.retired === 0 && seedMachines(service).every(runs);
+  get #hasPreviousRelease(): boolean {
+    return this.#history.instances.some(({ release }) => release !== "current");
+  }
+
+  /** Whether an instance has crashed on a running host, in sight of all others, and alone. */
+  #isWatched({ isCrash, machine, exitMs, closeMs }: Instance): boolean {
+    const fromMs = exitMs - CHANGE_MS;
+    const [fault, ...others] = this.#given().faultsAround(fromMs, exitMs + CRASHED_MS);
+    if (!isCrash || closeMs < Infinity || others.length > 0 || this.#hasPreviousRelease)
+      return false;
+    const isSettled = ({ startMs, readyMs, endMs, exitMs: goneMs }: Instance): boolean =>
+      exitMs <= startMs || goneMs < fromMs || (readyMs <= fromMs && exitMs <= endMs);
+    const isClosed = fault?.machines[0] === machine && fault.details[0] !== "lose";
+    return isClosed && this.#history.instances.every(isSettled);
   }
 
   /** Whether a voter's disk returns before an instance without the ring's state starts. */

@@ -104,6 +104,7 @@ export class Ending {
     const halted = machines.staying.filter((app) => haltsOf(app).length > 0);
     const said = halted
       .flatMap(haltsOf)
+      .filter(({ missing }) => missing.length === 0)
       .map(({ words }) => words)
       .join();
     const isNamed = (address: string): boolean => said.includes(address);

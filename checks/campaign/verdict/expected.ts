@@ -18,8 +18,6 @@ interface Expected {
 }
 
 const RING_PROGRESS = /^(?:job has a runner|keys have owners|calls settle|calls succeed)$/u;
-const RING_SAFETY =
-  /^(?:one runner|one holder|one owner|\w+ tokens grow|no tick twice|log\w+ hold|linearizable updates|one taker)$/u;
 const FIRST_COPY = /(?:complete copy|counters are exact)$/u;
 const LOST_DATA = /(?:kept writes|complete copy|counters are exact)$/u;
 
@@ -29,38 +27,6 @@ function isInMemory(call: Call | undefined, service: Service): boolean {
 }
 
 export const EXPECTED: Readonly<Record<string, Expected>> = {
-  "a restart at a listed address halts a default ring": {
-    checkers: RING_PROGRESS,
-    applies: ({ atMs, call }, { history: { service, instances }, given }) =>
-      isStatic(service) &&
-      service.names !== "fixed" &&
-      (call === undefined || /^(?:once|lock|sessions|numbers)/u.test(call.what)) &&
-      instances.some(
-        (gone) =>
-          (gone.isCrash || !given.isConnected(gone.endMs, gone.exitMs)) &&
-          instances.some(
-            (it) => it.machine === gone.machine && it.startMs >= gone.exitMs && it.runs(atMs),
-          ),
-      ),
-  },
-
-  "the only instance aborts its own job after a pause": {
-    checkers: /^job stays$/u,
-    applies: ({ atMs, by }, { history, given }) =>
-      history.instances.every((it) => it === by || atMs < it.startMs) && !given.isCalm(atMs),
-  },
-
-  "a side that discovery has dropped keeps working": {
-    checkers: RING_SAFETY,
-    applies: ({ atMs }, { history: { service, faults } }) =>
-      service.find === "dns" &&
-      ["default", "listed-majority"].includes(ruleOf(service)) &&
-      faults.some(
-        ({ kind, fromMs, toMs }) =>
-          kind === "offline" && fromMs + service.dropMs + 20_000 <= Math.min(toMs + 5000, atMs),
-      ),
-  },
-
   "voters that leave together time out on slow networks or disks": {
     checkers: /^reports have causes$/u,
     applies: ({ text, atMs }, { history: { service, instances } }) =>

@@ -1,4 +1,4 @@
-/** Two instances of a session store, of which the older one closes at a bad moment. */
+/** Two instances of a session store, of which the older one closes or fails at a bad moment. */
 import type { NodeOptions } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
@@ -69,3 +69,33 @@ test("a write that is retried after the loss of the leader still fails within it
     expect(cluster.now() - before).toBeGreaterThan(5000);
     expect(cluster.now() - before).toBeLessThanOrEqual(10_000);
   }));
+
+test.each(["kill", "vanish"] as const)(
+  "with seeds, sessions continue after a %s of the older",
+  (how) =>
+    pair(SEEDS, async (cluster, _, b) => {
+      const before = cluster.now();
+      await cluster[how]("a");
+      expect(await b.get("id")).not.toBeNull();
+      await b.destroy("id");
+      expect(cluster.now() - before).toBeLessThan(8000);
+    }),
+);
+
+test("an instance that discovery has dropped serves no session beside the other", () => {
+  const started = new Set<string>();
+  let dropped = "";
+  const find = ({ name }: { name: string }) =>
+    [...started.add(name)].filter((it) => it !== dropped);
+  return pair({ discovery: { name: "DNS", listsAll: true, find } }, async (cluster, a, b) => {
+    cluster.partition(["a"], ["b"]);
+    dropped = "a";
+    await cluster.sleep("15s");
+    await expect(a.get("id")).rejects.toThrow("cannot confirm the session");
+    await cluster.sleep("10s");
+    await b.destroy("id");
+    dropped = "";
+    await cluster.sleep("10s");
+    await expect(a.get("id")).rejects.toThrow("cannot confirm the session");
+  });
+});

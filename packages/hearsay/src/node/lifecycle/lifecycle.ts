@@ -290,6 +290,8 @@ export class Lifecycle implements ShutdownNode {
       };
       const options = { ...this.#options, ...own };
       this.#running = compose(options, this.#ports, this.wire, driver, bound, host);
+      const { agreement } = this.#running;
+      guard.onChange = (isLost) => driver.command(agreement.name, { type: "address", isLost });
       guard.start(this.#running.machine.address, bound, options.advertise !== undefined);
       this.#state = "running";
       this.#begin(this.#running, bound, options);

@@ -182,6 +182,7 @@ export function makeNode(
   const { hasExternalWork, hasDatabase, databaseSchema: schema } = blueprint;
   const agreement = new AgreementProtocol({
     name,
+    address: blueprint.address,
     peers,
     probeIntervalMs,
     hasExternalWork,

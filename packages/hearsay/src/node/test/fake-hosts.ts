@@ -4,6 +4,7 @@ import { parseIp, Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import type { Clock, Ports, Resolver } from "../../runtime/host/clock.ts";
 import { MemoryNetwork } from "../../runtime/host/memory-network.ts";
+import type { Transport, TransportStream } from "../../runtime/host/transport.ts";
 import { resolveNodeOptions } from "../options/resolve-options.ts";
 import { HearsayNode } from "../node.ts";
 import type { NodeOptions } from "../options/node-options.ts";
@@ -26,13 +27,14 @@ export async function pass(ms: number): Promise<void> {
 
 /**
  * The nth node is reached at 10.0.0.n. `hosts` are the addresses that its system lists, and may change.
- * With `warn`, which gets the process warnings, the node has no listener of `trouble`.
+ * With `warn`, which gets the process warnings, the node has no listener of `trouble`. After
+ * `silence`, it sends nothing, like a lost host.
  */
 type Launch = (
   hosts: string[],
   options?: Partial<NodeOptions>,
   warn?: Ports["warn"],
-) => Promise<{ node: HearsayNode; troubles: string[] }>;
+) => Promise<{ node: HearsayNode; troubles: string[]; silence: () => void }>;
 
 export function fakeHosts(
   lookUp: Resolver["resolve"] = () => Promise.reject(new Error("no network")),
@@ -46,6 +48,26 @@ export function fakeHosts(
   });
   const launch: Launch = async (hosts, options, warn) => {
     const n = nodes.length + 1;
+    let isSilent = false;
+    const transport = (): Transport => {
+      const real = network.transport(`10.0.0.${n}:7946`);
+      const muted = (stream: TransportStream): TransportStream => ({
+        write: (bytes) => (isSilent ? undefined : stream.write(bytes)),
+        finish: () => (isSilent ? undefined : stream.finish()),
+        abort: () => (isSilent ? undefined : stream.abort()),
+      });
+      return {
+        bind: (listener) =>
+          real.bind({
+            datagram: (...args) => listener.datagram(...args),
+            trouble: (error) => listener.trouble(error),
+            accept: (stream, from) => listener.accept(muted(stream), from),
+          }),
+        send: (to, bytes) => (isSilent ? undefined : real.send(to, bytes)),
+        open: (to, listener) => muted(real.open(to, listener)),
+        close: () => real.close(),
+      };
+    };
     const node = new HearsayNode(resolveNodeOptions({ name: `n${n}`, ...options }), {
       clock,
       rng: new Sfc32(n),
@@ -55,14 +77,14 @@ export function fakeHosts(
       },
       advertisable: () => `${hosts[0] ?? "127.0.0.1"}:7946` as Address,
       ownHosts: () => ["127.0.0.1", ...hosts],
-      transport: () => network.transport(`10.0.0.${n}:7946`),
+      transport,
       ...(warn && { warn }),
     });
     nodes.push(node);
     const troubles = warn ? [] : troublesOf(node);
     void node.start();
     await pass(10);
-    return { node, troubles };
+    return { node, troubles, silence: () => void (isSilent = true) };
   };
   return { launch };
 }

@@ -111,3 +111,21 @@ test("a guarded transport still reports its errors", async () => {
   await transport.close();
   expect(errors).toMatchObject([{ message: expect.stringContaining("70000") }]);
 });
+
+test("a node that has lost its address stops the job that it ran by its tie-break", async () => {
+  const { launch } = fakeHosts();
+  const hosts = ["10.0.0.1"];
+  const { node } = await launch(hosts);
+  const job = node.single("job", () => {});
+  await pass(7000);
+  const other = await launch(["10.0.0.2"], { seeds: ["10.0.0.1"] });
+  other.node.single("job", () => {});
+  await pass(3000);
+  other.silence();
+  await pass(20_000);
+  expect(job.isHere).toBe(true);
+  hosts[0] = "10.0.0.9";
+  await pass(7100);
+  expect(job.isHere).toBe(false);
+  expect(node.jobs()[0]?.halt?.words).toContain("has lost the node's address");
+});

@@ -16,7 +16,10 @@ import { noop } from "../noop.ts";
 type GuardDependencies = Pick<Ports, "clock" | "ownHosts">;
 export type AddressTroubles = Pick<Troubles, "reportThrottled" | "warnIfUnheard">;
 
-const CHECK_MS = 5 * SECOND_MS;
+/** A node must notice its loss before members take a new owner of its address for its successor. */
+const CHECK_MS = 2 * SECOND_MS;
+/** A DHCP renewal can remove an address for a moment, which is not worth a report. */
+const CHECKS_BEFORE_REPORT = 4;
 
 export function isLoopbackAddress(address: Address): boolean {
   return address.startsWith("127.") || address.startsWith("[::1]:");
@@ -25,6 +28,8 @@ export function isLoopbackAddress(address: Address): boolean {
 export class AddressGuard {
   /** Set while the node needs a restart to become reachable. */
   error: HearsayError | undefined;
+  /** Called when the host loses the node's address, and when it has that address again. */
+  onChange: (isLost: boolean) => void = noop;
   readonly #ports: GuardDependencies;
   readonly #troubles: AddressTroubles;
   #isActive = false;
@@ -87,20 +92,20 @@ export class AddressGuard {
     // Watch only addresses that the host has at the start. Behind NAT, it never has the advertised
     // address.
     const watched = [address, bound].filter((one) => !isLoopbackAddress(one) && this.#has(one));
-    if (watched.length > 0) this.#watch(watched, false);
+    if (watched.length > 0) this.#watch(watched, 0);
   }
 
-  /**
-   * Reports an address only if two consecutive checks miss it, because a DHCP renewal can remove an
-   * address for a moment.
-   */
-  #watch(watched: readonly Address[], wasMissing: boolean): void {
+  /** @param misses the number of consecutive checks that have missed an address */
+  #watch(watched: readonly Address[], misses: number): void {
     const { clock } = this.#ports;
     this.#cancel = clock.wake(later(clock.now(), CHECK_MS), () => {
       const missing = watched.find((one) => this.#has(one) === false);
-      this.#watch(watched, missing !== undefined);
-      if (missing === undefined) this.error = undefined;
-      else if (wasMissing) this.#report("address lost", (this.error ??= addressLost(missing)));
+      const isLost = missing !== undefined;
+      this.#watch(watched, isLost ? misses + 1 : 0);
+      if (isLost !== misses > 0) this.onChange(isLost);
+      if (!isLost) this.error = undefined;
+      else if (misses + 1 >= CHECKS_BEFORE_REPORT)
+        this.#report("address lost", (this.error ??= addressLost(missing)));
     });
   }
 

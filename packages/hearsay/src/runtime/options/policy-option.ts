@@ -16,9 +16,8 @@ import type { Arbiter, OptionRow } from "../../core/kernel/index.ts";
  * - `{ quorum }`: each side with at least that many members
  * - `{ arbiter }`: the side that the arbiter chooses
  *
- * `"listed-majority"` works like `"majority"`, but also recovers a lost quorum 20 s after discovery
- * has stopped listing the missing voters. If those voters are only partitioned, both sides can then
- * work.
+ * `"listed-majority"` works like `"majority"`, but also recovers a lost quorum if the missing
+ * voters have crashed, have restarted at their addresses, or have been unlisted for 20 s.
  */
 export type RingPolicy =
   | "all"

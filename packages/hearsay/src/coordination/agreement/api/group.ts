@@ -18,7 +18,7 @@ import {
   minMembers,
   needsOtherVoters,
 } from "../protocol/index.ts";
-import { HearsayError, LazyMap, LazySet, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { HearsayError, LazyMap, LazySet, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { hasTags, preferredMember, weightOf } from "../../../cluster/ownership/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
@@ -30,6 +30,8 @@ import { describeFailure } from "../../../gossip/bootstrap/api/seeds.ts";
 import type { SeedSource } from "../../../gossip/bootstrap/api/seeds.ts";
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
+import { isTaken } from "./tick.ts";
+import type { Tick } from "./tick.ts";
 import type { VoterFile } from "./voter-file.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "./coordination-host.ts";
@@ -94,7 +96,7 @@ const NOT_READ: Halt = {
 
 /** The further remedies for a halt of a ring whose policy the program has not chosen. */
 const DEFAULT_POLICY_CURE =
-  'Without a policy, jobs and ticks need a majority. To tolerate the loss of an instance, run at least three instances, or give the nodes a PostgreSQL database. If the work may run twice, pass policy: "all"';
+  'Without a policy, jobs and ticks need a majority. To prevent such halts, run more instances, or give the nodes a PostgreSQL database. If the work may run twice, pass policy: "all"';
 
 export class Group {
   readonly name: string;
@@ -111,7 +113,8 @@ export class Group {
   readonly #file: VoterFile | undefined;
   readonly #claims = new LazyMap<number, Claim>();
   readonly #watchers = new Set<() => void>();
-  readonly #pendingTicks = new LazySet<() => void>();
+  readonly #pendingTicks = new LazySet<Tick>();
+  #abandoned: Tick[] = [];
   #beforeRetiring: () => void = noop;
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Unless the ring is strict, agreement starts only with the first claim. */
@@ -193,7 +196,10 @@ export class Group {
 
   /** The minimum number of milliseconds for which this node may still act, by its own clock. */
   get leaseMs(): number {
-    return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#groups.clock.now() : 0;
+    const { clock, leaseMs } = this.#groups;
+    if (!this.mayAct || this.state?.leaseUntil === undefined) return this.mayAct ? Infinity : 0;
+    // The endless lease of the only member gets an end when another member joins.
+    return this.state.leaseUntil === NEVER ? leaseMs : this.state.leaseUntil - clock.now();
   }
 
   /** Whether this node has the tags that the ring requires. */
@@ -245,7 +251,7 @@ export class Group {
     const halt = state && host.running?.agreement.haltOf(state, clock.now());
     if (halt === undefined) return notJoined(host.running?.seeds);
     const { isStrict, rule } = this.options;
-    if (isStrict || rule === "all") return halt;
+    if (isStrict || rule === "all" || halt.missing.length === 0) return halt;
     return { ...halt, cure: `${halt.cure}. ${DEFAULT_POLICY_CURE}` };
   }
 
@@ -308,10 +314,15 @@ export class Group {
     review();
   }
 
-  /** Registers a waiting call of `ring.once`. Calls back if `close` leaves its tick to nobody. */
-  addPendingTick(onAbandoned: () => void): Unsubscribe {
-    this.#pendingTicks.add(onAbandoned);
-    return () => void this.#pendingTicks.delete(onAbandoned);
+  /** Registers a waiting call of `ring.once`, which is reported if `close` abandons its tick. */
+  addPendingTick(tick: Tick): Unsubscribe {
+    this.#pendingTicks.add(tick);
+    return () => void this.#pendingTicks.delete(tick);
+  }
+
+  /** Called when no other member is known to run the ticks that were waiting at `close`. */
+  reportAbandoned(): void {
+    for (const { name } of this.#abandoned.splice(0)) this.skipped.add(name, "closed");
   }
 
   /**
@@ -413,11 +424,11 @@ export class Group {
     }
   }
 
-  /** Reports the waiting ticks, unless another member can still run or report them. */
+  /** If other members may still run the waiting ticks, the report waits for the ring's end. */
   #reportPendingTicks(): void {
     if (this.#pendingTicks.size === 0 || this.options.claimsRows === true) return;
-    if (this.#hasOtherAsker) return;
-    for (const onAbandoned of this.#pendingTicks) onAbandoned();
+    this.#abandoned = [...this.#pendingTicks].filter((tick) => !isTaken(this, tick));
+    if (!this.#hasOtherAsker) this.reportAbandoned();
   }
 
   get #hasOtherAsker(): boolean {
@@ -568,6 +579,7 @@ export interface GroupContext {
   readonly host: CoordinationHost;
   readonly clock: Clock;
   readonly readiness: Readiness;
+  readonly leaseMs: number;
   readonly isLeaving: boolean;
   readonly isDraining: boolean;
   readonly degraded: ReadonlySet<string>;

@@ -84,7 +84,7 @@ export class Groups implements Subsystem {
   databaseFailure: { readonly at: Instant; readonly message: string } | undefined;
   readonly #files: VoterFiles;
   readonly #obsolete: ObsoleteVotes | undefined;
-  readonly #leaseMs: number;
+  readonly leaseMs: number;
   readonly #entries = new LazyMap<string, Entry>();
   readonly #dismissals = new LazyMap<number, (isKnown: boolean) => void>();
   readonly #left = new Waiters();
@@ -109,7 +109,7 @@ export class Groups implements Subsystem {
     const isInUse = (ring: string): boolean =>
       this.#entries.has(ring) || this.announcedRule(ring) !== undefined;
     this.#obsolete = storage && new ObsoleteVotes(this.#files, clock, isInUse);
-    this.#leaseMs = leaseMs;
+    this.leaseMs = leaseMs;
   }
 
   /** @internal */
@@ -170,7 +170,7 @@ export class Groups implements Subsystem {
     this.reopened(name, options);
     const arbiter =
       choice &&
-      (before?.arbiter ?? new ArbiterClient(name, choice, clock, this.#leaseMs, trouble, current));
+      (before?.arbiter ?? new ArbiterClient(name, choice, clock, this.leaseMs, trouble, current));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     // A group that closes before the state machine has opened its ring gets no `ringLeft` event.
@@ -451,6 +451,7 @@ export class Groups implements Subsystem {
     if (entry?.group.isClosed !== true || this.host.running?.agreement.ring(name) !== undefined)
       return;
     this.#entries.delete(name);
+    if (this.announcedRule(name) === undefined) entry.group.reportAbandoned();
     if (entry.file !== undefined) this.#obsolete?.consider(name);
     entry.file?.end();
     entry.arbiter?.end();
@@ -494,7 +495,7 @@ function memoryLost({
   const detail = {
     restarted: `continues without the state of ${some}, which exited or closed it`,
     dismissed: `continues without ${some}, which forceLeave has removed`,
-    unlisted: `continues without ${some}, which discovery no longer lists. If they are only partitioned, both sides act, and a logout on one side is missed on the other`,
+    unlisted: `continues without ${some}, which discovery no longer lists`,
     foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
     recoveredApart: `was recovered without this node, and both sides have acted since then. The ring of ${some} continues, and a key that both sides have updated keeps only one of the values`,
   }[cause];

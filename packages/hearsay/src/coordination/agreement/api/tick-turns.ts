@@ -6,7 +6,7 @@ import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Group } from "./group.ts";
-import { isTaken, reportIfAbandoned } from "./tick.ts";
+import { isTaken } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 
 /**
@@ -74,7 +74,7 @@ export class TickTurns {
         };
         const unwatch = group.watch(review);
         this.#queued.add(takeTurn);
-        const forget = reportIfAbandoned(group, tick);
+        const forget = group.addPendingTick(tick);
         review();
         return () => (forget(), unwatch(), void this.#queued.delete(takeTurn));
       },

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Instant } from "../../../core/kernel/index.ts";
-import type { Group } from "./group.ts";
+import type { RingState } from "../protocol/index.ts";
 
 export interface Tick {
   readonly name: string;
@@ -19,15 +19,8 @@ export function tickKey(name: string): string {
 }
 
 /** Whether the ring lists a tick as taken by another member. */
-export function isTaken(group: Group, { name }: Tick): boolean {
+export function isTaken(group: { state: RingState | undefined }, { name }: Tick): boolean {
   const { isCommitted, replicated, run } = group.state ?? {};
   const grant = replicated?.grants.get(tickKey(name));
   return isCommitted === true && grant?.isTaken === true && grant.run !== run;
-}
-
-/** Reports a waiting tick if the ring closes and leaves it to nobody. Returns the cancellation. */
-export function reportIfAbandoned(group: Group, tick: Tick): () => void {
-  return group.addPendingTick(() => {
-    if (!isTaken(group, tick)) group.skipped.add(tick.name, "closed");
-  });
 }

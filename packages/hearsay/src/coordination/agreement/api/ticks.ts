@@ -18,7 +18,7 @@ import type { AbortOptions, OptionTable, Waiter } from "../../../core/kernel/ind
 import type { Group, ClaimHandle } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import { TickTurns } from "./tick-turns.ts";
-import { isTaken, reportIfAbandoned, tickKey } from "./tick.ts";
+import { isTaken, tickKey } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
 import type { Resolved } from "../../../runtime/options/option-helpers.ts";
@@ -113,7 +113,7 @@ function claimNow(
     // During the head start, most members see that the tick is taken, and need not claim it.
     const cancel =
       headStartMs === 0 ? void claim() : clock.wake(later(clock.now(), headStartMs), claim);
-    const forget = reportIfAbandoned(group, tick);
+    const forget = group.addPendingTick(tick);
     return () => {
       forget();
       cancel?.();

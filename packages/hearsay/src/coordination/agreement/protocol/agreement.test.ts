@@ -315,7 +315,7 @@ function bootstrapping(witnesses: string[], node = new Harness()) {
 
 test("forceLeave ends the wait for a missing witness", () => {
   const { node, ring } = bootstrapping(["d"]);
-  expect(node.machine.haltOf(ring).missing).toEqual(["d"]);
+  expect(node.machine.haltOf(ring, NEVER).missing).toEqual(["d"]);
   node.command({ type: "dismiss", id: 1, name: "d" });
   expect([
     ring.awaited,
@@ -444,7 +444,7 @@ test("a ring that silent seeds block calls them, and starts as soon as one refus
   expect(runUntil(node, 28_000)).toEqual(
     [20_000, 22_000, 24_000, 26_000, 28_000].map((ms) => `call ${ms}`),
   );
-  const halt = node.machine.haltOf(node.machine.ring(RING)!);
+  const halt = node.machine.haltOf(node.machine.ring(RING)!, NEVER);
   expect(`${halt.words}. ${halt.cure}`).toMatch(/addresses 7, 8, 9.*retired/u);
   node.at(28_000).signal("dialEnded", NO_PEER, { address: "8", isSilent: false });
   runUntil(node, 28_100);

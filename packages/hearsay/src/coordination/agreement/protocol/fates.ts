@@ -2,34 +2,36 @@
  * One record for each member that this node has heard of, and the *fate* that follows from it. A
  * rule about a missing member names the fates that it accepts, and reads nothing else.
  *
- *     unknown ──▶ live ◀──▶ refusing ──declared dead──▶ silent ──evidence──▶ exited
- *                   └────▶ left                            └────forceLeave──▶ dismissed
+ *     unknown ──▶ live, refusing ──declared dead──▶ silent ──a closed watch──▶ crashed
+ *     any ──▶ exited (on evidence), left, or dismissed (by `forceLeave`)
  *
  * A member that joins again is live, whatever its fate was.
  * @see docs/protocols/recovery.md#fates
  * @module
  */
 import { CONVERGENCE_MS, LazyMap, NO_PEER } from "../../../core/kernel/index.ts";
-import type { Address, Instant, PeerId } from "../../../core/kernel/index.ts";
+import type { Address, Instant, InternalSignal, PeerId } from "../../../core/kernel/index.ts";
 import { keepRecent } from "./recent-entries.ts";
 import type { ViewMember } from "./replicated-state.ts";
 
-export type Fate = "unknown" | "live" | "refusing" | "silent" | "exited" | "left" | "dismissed";
-
+export type Fate = "unknown" | "live" | "refusing" | "silent" | "crashed" | "exited" | Ended;
+type Ended = "left" | "dismissed";
 type Group = "gone" | "stopped" | "ended";
 
 const GROUPS: Partial<Record<Fate | Group, readonly Fate[]>> = {
   /** No answer can be expected. */
-  gone: ["refusing", "silent", "exited", "left", "dismissed"],
+  gone: ["refusing", "silent", "crashed", "exited", "left", "dismissed"],
   /** The member acts on no side of a partition, but its votes may return from a disk. */
   stopped: ["exited", "left", "dismissed"],
   /** The member has stopped, and its votes no longer count. */
   ended: ["left", "dismissed"],
 };
 
+type NonMember = Extract<InternalSignal, { type: "nonMember" }>;
+
 interface MemberRecord {
   /** The latest report of the failure detector or an operator, and its time. */
-  state: "unknown" | "live" | "silent" | "left" | "dismissed";
+  state: "unknown" | "live" | "silent" | Ended;
   since: number;
   address?: Address;
   /** The sender of the latest message that arrived while membership did not list the member. */
@@ -42,6 +44,10 @@ interface MemberRecord {
   isRefusing?: boolean;
   /** Whether the member's latest process has certainly exited. */
   isExited?: boolean;
+  /** See the signal `processCrashed`. It is no proof, because a proxy can close a watch. */
+  crash?: { readonly process: string; readonly at: Instant } | undefined;
+  /** See the signal `nonMember`. */
+  why?: NonMember["why"] | undefined;
 }
 
 const UNKNOWN: MemberRecord = { state: "unknown", since: -Infinity, joinedAt: -Infinity };
@@ -60,8 +66,9 @@ export class Fates {
   }
 
   fateOf(name: string): Fate {
-    const { state, isExited, isRefusing } = this.recordOf(name);
+    const { state, isExited, isRefusing, crash } = this.recordOf(name);
     if (state === "left" || state === "dismissed") return state;
+    if (state === "silent" && crash && !isExited) return "crashed";
     return isExited ? "exited" : isRefusing ? "refusing" : state;
   }
 
@@ -81,7 +88,7 @@ export class Fates {
   }
 
   /** Returns the members that have failed since the given time, but may only be partitioned. */
-  failedSince(time: number): string[] {
+  failedSince(time: number = -Infinity): string[] {
     return this.namesWith(({ state, since, isExited }) => {
       return state === "silent" && since >= time && !isExited;
     });
@@ -93,8 +100,8 @@ export class Fates {
 
   /** The latest member at each address. */
   get occupants(): Map<Address | undefined, string> {
-    const met = [...this.records].filter(([, { address }]) => address !== undefined);
-    met.sort(([, a], [, b]) => a.joinedAt - b.joinedAt || 0);
+    const met = [...this.records].filter(([, { joinedAt }]) => joinedAt > -Infinity);
+    met.sort(([, a], [, b]) => a.joinedAt - b.joinedAt);
     return new Map(met.map(([name, { address }]) => [address, name]));
   }
 
@@ -116,12 +123,19 @@ export class Fates {
     if (this.recordOf(name).state === "silent") this.onSuspected(name, now);
     this.live.set(name, peer);
     this.#enter(name, "live", now);
-    this.#update(name, { address, joinedAt: now, isExited: false });
+    this.#update(name, {
+      address,
+      joinedAt: now,
+      isExited: false,
+      crash: undefined,
+      why: undefined,
+    });
   }
 
   onDown(name: string, hasLeft: boolean, now: Instant): void {
     const isDismissed = now - (this.recordOf(name).dismissedAt ?? -Infinity) < REFUTATION_MS;
     this.live.delete(name);
+    this.#update(name, { crash: undefined });
     this.#enter(name, isDismissed ? "dismissed" : hasLeft ? "left" : "silent", now);
   }
 
@@ -147,6 +161,18 @@ export class Fates {
     if (process === "" || this.exits.has(process)) return false;
     keepRecent(this.exits, process, now);
     return true;
+  }
+
+  onCrash(name: string, process: string, at: Instant): void {
+    this.#update(name, { crash: process === "" ? undefined : { process, at } });
+  }
+
+  /** Another cluster may have a member of the same name, but not at the same address. */
+  onNonMember({ name, address, why }: NonMember): void {
+    const { state, address: known } = this.recordOf(name);
+    if (state === "unknown") this.#update(name, { address, why });
+    else if (why === "otherCluster" && (state === "left" || known === address))
+      this.#update(name, { why });
   }
 
   /** Records a `forceLeave`. For a live member, it takes effect when that is declared dead. */

@@ -3,9 +3,17 @@
  * addresses were dropped from the list.
  * @module
  */
-import { LazyMap, LazySet, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import { LazyMap, LazySet, OUTAGE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { Address, InstanceListing, Instant, ReadableSet } from "../../../core/kernel/index.ts";
 import { keepRecent } from "./recent-entries.ts";
+
+/** Under `"listed-majority"`, a member counts as stopped when it has been unlisted for this long. */
+export const UNLISTED_MS: number = 20 * SECOND_MS;
+/**
+ * A list that names this node shows for this long that no member counts this node as unlisted. The
+ * rest of `UNLISTED_MS` covers the drift of clocks, and the 5 s by which lists may differ.
+ */
+export const LIST_LIFE_MS: number = 11 * SECOND_MS;
 
 export class InstanceList {
   /** Whether this node has such a provider. Seeds and fixed lists name only some instances. */
@@ -13,6 +21,10 @@ export class InstanceList {
   latest: InstanceListing | undefined = undefined;
   /** The time when the first list was requested. */
   since: Instant = Infinity as Instant;
+  /** The time when the latest list that included this node was requested. */
+  listedAt: Instant = -Infinity as Instant;
+  /** Whether the provider can drop an instance that is still running. */
+  private mayDrop = false;
   private readonly droppedAt = new LazyMap<Address, Instant>();
   /** The join time of each member whose address has not been listed since it joined. */
   private readonly joinedAt = new LazyMap<Address, Instant>();
@@ -26,8 +38,9 @@ export class InstanceList {
    * Stores a new list. Returns whether its content, ignoring timestamps, differs from the previous
    * list.
    */
-  update(listing: InstanceListing | undefined): boolean {
+  update(listing: InstanceListing | undefined, mayDrop = true): boolean {
     const before = this.latest;
+    this.mayDrop = mayDrop;
     this.isExpected = true;
     if (listing === undefined) return false;
     this.latest = listing;
@@ -41,8 +54,14 @@ export class InstanceList {
         this.joinedAt.delete(address);
       }
       this.trusted = listed;
+      this.listedAt = listing.askedAt;
     }
     return before === undefined || contentOf(before) !== contentOf(listing);
+  }
+
+  /** The time for which discovery may have dropped this node without its knowledge. */
+  ageAt(now: Instant): number {
+    return this.mayDrop ? now - this.listedAt : 0;
   }
 
   onJoin(address: Address, now: Instant): void {

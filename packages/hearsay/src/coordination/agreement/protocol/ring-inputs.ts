@@ -39,6 +39,7 @@ import { announceTo, askStatus, sendStatus } from "./group/status-messages.ts";
 import { watchDegradedLeader } from "./consensus/unresponsive-members.ts";
 import { onSaved, onSaveFailed, restoreLate, setKeepsState } from "./group/voter-state.ts";
 import type { RingCommand } from "./events.ts";
+import { reviewDoubt } from "./grants/fence.ts";
 import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
 import { promiseDeadline, reviewPromise } from "./grants/read-lease.ts";
 import { wantReadLease } from "./grants/leases.ts";
@@ -225,6 +226,7 @@ export function advance(step: RingStep): void {
     setElectionTimer(ring, NEVER);
     return;
   }
+  if (reviewDoubt(step) && ring.role.lead !== undefined) becomeLeaderless(step);
   const result = countAnswers(step);
   if (result !== undefined) winElection(step, ring.role.election as Election, result);
   if (step.now >= ring.campaignAt) campaign(step);

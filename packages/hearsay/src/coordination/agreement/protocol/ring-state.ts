@@ -206,10 +206,22 @@ export interface LaterStateFields {
   recordedAtMs: number;
 }
 
+/** The members that may continue without this node, and why. See `grants/fence.ts`. */
+export interface Fence {
+  readonly cause: "blocked" | "addressLost" | "unlisted";
+  readonly names: readonly string[];
+}
+
 /** The leases that the node holds or has helped to grant. Owner: `grants/follower-leases.ts`. */
 export interface FollowerLeases {
   /** The expiry time of this node's lease, or `undefined` if it has no lease. */
   leaseUntil: Instant | undefined;
+  /** The expiry time of the latest lease, also after it has expired. */
+  leasedUntil: Instant;
+  /** When this node woke from a long block, and its last round then. The next lease clears it. */
+  resumed: { readonly at: Instant; readonly term: number; readonly round: number } | undefined;
+  /** From the time `from`, this node needs more than a quorum. The next lease clears it. */
+  doubt: (Fence & { readonly from: number }) | undefined;
   /** The latest expiry time of the leases that this node has helped to grant. */
   leasesEndAt: Instant;
   /** The longest `graceMs` that any leader has sent. */
@@ -543,6 +555,9 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     committed: undefined,
     changedRecords: undefined,
     leaseUntil: undefined,
+    leasedUntil: never,
+    resumed: undefined,
+    doubt: undefined,
     leasesEndAt: now,
     graceMs: 0,
     lastHeartbeat: { term: 0, round: 0 },

@@ -133,7 +133,7 @@ test("a seed that has lost the majority for good names it, and starts a job afte
   work.program(seed!);
   await cluster.sleep("40s");
   expect(work.troubles.find(({ code }) => code === "ERR_HALTED")?.message).toMatch(
-    /b, c are unreachable.*forceLeave/u,
+    /b, c \(at 10.0.0.2:7946, 10.0.0.3:7946\) are unreachable.*forceLeave/u,
   );
   await cluster.run(() => seed!.forceLeave("b"));
   await cluster.until(() => work.runners.has("a"), { within: "5s" });
@@ -204,18 +204,19 @@ test.each([
   await cluster.until(() => runners.has("b"), { within: "1s" });
 });
 
-test("the younger of two instances halts without the older, and the error gives the remedies", async () => {
+test("the younger of two instances halts if the host of the older is lost, and the error gives the remedies", async () => {
   const work = new Work();
   const { cluster } = work;
   await cluster.launch({ name: "a" }, work.program);
   await cluster.until(() => work.runners.has("a"));
   const younger = await cluster.launch({ name: "b", seeds: ["a"] }, work.program);
   await cluster.sleep("10s");
+  cluster.links.isolate(["a"]);
   await work.kill("a");
   await cluster.sleep("40s");
   expect(work.runners.size).toBe(0);
   expect(work.troubles.find(({ code }) => code === "ERR_HALTED")?.message).toMatch(
-    /without a\..*forceLeave.*three instances.*PostgreSQL.*policy: "all"/u,
+    /without a \(at 10.0.0.1:7946\).*same address.*forceLeave.*more instances.*PostgreSQL.*policy: "all"/u,
   );
   await cluster.run(() => younger.forceLeave("a"));
   await cluster.until(() => work.runners.has("b"), { within: "10s" });
@@ -360,4 +361,44 @@ test.each([
   await cluster.run(() => node.close());
   const reports = work.troubles.filter(({ code }) => code === "ERR_TICK_SKIPPED");
   expect([await result, reports.map(({ received }) => received)]).toEqual([false, row.skipped]);
+});
+
+test.each([1, 2, 3])("a first tick is reported if all of its %i callers close", async (size) => {
+  const { cluster, troubles } = new Work();
+  const names = NAMES.slice(0, size);
+  const nodes = await Promise.all(names.map((name) => cluster.launch({ name, seeds: names })));
+  for (const node of nodes) node.on("trouble", ({ error }) => troubles.push(error as HearsayError));
+  const calls = nodes.map((node) => node.ring("cron").once("report"));
+  await cluster.sleep("1s");
+  await cluster.run(() => Promise.all(nodes.map((node) => node.close())));
+  expect(await Promise.all(calls)).not.toContain(true);
+  expect(troubles).toContainEqual(
+    expect.objectContaining({ code: "ERR_TICK_SKIPPED", received: ["report"] }),
+  );
+});
+
+test("a halted ring whose last member is replaced reports its loss", async () => {
+  const { cluster, troubles } = new Work();
+  const program = (node: HearsayNode): Promise<unknown> => {
+    node.on("trouble", ({ error }) => troubles.push(error as HearsayError));
+    node.ring("cron");
+    return node.ready();
+  };
+  const app = new VirtualDeployment(cluster, program, { reportsExits: false });
+  const report = (): Promise<boolean> => app.nodes[0]!.ring("cron").once("report");
+  await cluster.run(async () => {
+    await app.scale(3);
+    expect(await report()).toBe(true);
+    const [first, second, third] = app.nodes as [HearsayNode, HearsayNode, HearsayNode];
+    cluster.links.isolate([first.name, second.name]);
+    await Promise.all([cluster.kill(first), cluster.kill(second)]);
+    await app.scale(3);
+    await cluster.sleep("5s");
+    expect(troubles.map(({ code }) => code)).not.toContain("ERR_MEMORY_LOST");
+    await third.close();
+    await cluster.kill(third);
+    await cluster.sleep("60s");
+    expect(await report()).toBe(true);
+  });
+  expect(troubles.map(({ code }) => code)).toContain("ERR_MEMORY_LOST");
 });

@@ -219,9 +219,11 @@ test("a lost majority is reported with its remedy, which works a day later and f
   expect(running()).toEqual([]);
   const said = troubles.filter(({ code }) => code === "ERR_HALTED").map(({ message }) => message);
   expect(said).toEqual([
-    expect.stringMatching(/^ring billing has been unavailable .* without a, b\. .* forceLeave$/u),
     expect.stringMatching(
-      /^job billing has had no runner for 30 s.* without a, b\. .* forceLeave$/u,
+      /^ring billing has been unavailable .* without a, b \(at .* forceLeave$/u,
+    ),
+    expect.stringMatching(
+      /^job billing has had no runner for 30 s.* without a, b \(at .* forceLeave$/u,
     ),
   ]);
   expect(cluster.node("c").rings()[0]!.halt).toMatchObject({

@@ -122,7 +122,7 @@ describe("with evidence of exits", () => {
   test.each([
     ["votes are on disk", "majority", { discovery: "auto", maps: { snapshots: "data" } }],
     ["the policy is none", "none", { discovery: "auto" }],
-    ["the nodes have seeds", "listed-majority", { seeds: ["a"] }],
+    ["the nodes have seeds", "majority", { seeds: ["a"] }],
   ] as const)("a lost quorum waits if %s", async (_, policy, options) => {
     const service = new Service(policy);
     await service.cluster.run(async () => {
@@ -278,6 +278,7 @@ describe("without evidence", () => {
   test("listed-majority resumes 20 s after the voter is unlisted, and reports it", () =>
     pair("listed-majority", async (service) => {
       const { cluster } = service;
+      cluster.links.isolate(["a"]);
       await service.kill(["a"]);
       await cluster.sleep("1m");
       expect(await service.add("b", 1000)).toBe("ERR_NO_OWNER");
@@ -304,7 +305,7 @@ describe("without evidence", () => {
       service.cluster.partition(["a"], ["b"]);
       service.listed = [];
       await service.cluster.sleep("2m");
-      expect([await service.add("a"), await service.add("b", 1000)]).toEqual([2, "ERR_NO_OWNER"]);
+      for (const name of "ab") expect(await service.add(name, 1000)).toBe("ERR_NO_OWNER");
     }));
 
   test("both sides of a partition become one ring again when it heals", () =>
@@ -313,7 +314,7 @@ describe("without evidence", () => {
       cluster.partition(["a"], ["b"]);
       service.listed = ["b"];
       await cluster.sleep("1m");
-      expect([await service.add("a"), await service.add("b")]).toEqual([2, 2]);
+      expect([await service.add("a", 1000), await service.add("b")]).toEqual(["ERR_NO_OWNER", 2]);
       cluster.repair();
       service.listed = ["a", "b"];
       await cluster.sleep("1m");

@@ -124,6 +124,7 @@ describe("three voters", () => {
       const listed = ["a", "b", "c"];
       const discovery = { name: "DNS", listsAll: true, find: () => [...listed] };
       const { cluster, voters } = await start("abc", { discovery }, policy);
+      cluster.links.isolate(["c"]);
       await cluster.kill(listed.pop()!);
       await cluster.sleep("15s");
       expect(voters("a")).toBe("abc");

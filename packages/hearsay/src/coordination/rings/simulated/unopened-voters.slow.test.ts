@@ -350,7 +350,7 @@ test("a halt names the restarted voters that have not opened the map", () => {
     await Promise.all([cluster.kill(b), cluster.kill(c)]);
     await cluster.form(["b", "c"], options);
     await cluster.sleep("30s");
-    const named = /^ERR_HALTED.*waits for the votes of [bc], [bc]\..*has opened the map/u;
+    const named = /^ERR_HALTED.*waits for the votes of [bc], [bc] \(at .*has opened the map/u;
     expect(troubles).toContainEqual(expect.stringMatching(named));
   });
 });

@@ -92,7 +92,9 @@ function returnsAlone(
 
 test("a survivor that reaches no seed names the missing voter, and continues after forceLeave", () =>
   returnsAlone("b", async (node, troubles) => {
-    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*without a\..*forceLeave/u));
+    expect(troubles).toContainEqual(
+      expect.stringMatching(/^ERR_HALTED.*without a \(at .*forceLeave/u),
+    );
     await node.forceLeave("a");
     expect(await add(node)).toBe(2);
   }));

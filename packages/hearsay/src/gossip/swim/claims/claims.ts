@@ -300,7 +300,10 @@ export class Claims implements SuspicionEffects {
   /** Returns the drop reason if the node in the claim is not allowed to be a member. */
   #refusalOf(claim: Alive, address: Address): "otherCluster" | "vetoed" | undefined {
     const ours = this.#admission.cluster;
-    if (ours !== undefined && (clusterIn(claim.meta) ?? ours) !== ours) return "otherCluster";
+    if (ours !== undefined && (clusterIn(claim.meta) ?? ours) !== ours) {
+      this.#signalNonMember(claim.node, address, "otherCluster");
+      return "otherCluster";
+    }
     if (this.#admission.admit === undefined) return undefined;
     return this.#admission.admit(candidateOf({ ...claim, name: claim.node }, address))
       ? undefined
@@ -475,6 +478,7 @@ export class Claims implements SuspicionEffects {
    * which carry no cluster name, but it cannot refute the suspicion.
    */
   handleOtherCluster(member: Member): void {
+    this.#signalNonMember(member.name, member.address, "otherCluster");
     const claim = this.#local.suspicionOf(member.name, member.incarnation);
     if (this.#memberToSuspect(claim) !== member) return;
     this.#suspect(member, claim, { type: "otherCluster" });
@@ -567,11 +571,16 @@ export class Claims implements SuspicionEffects {
     this.suspicions.verify(member, verdict, this.#call.now);
   }
 
-  /** Reports the address of a member that had left before this node could meet it. */
-  signalLeftAddress({ addr, port }: PushNodeState): void {
+  /** Reports a member that had left or failed before this node could meet it. */
+  signalUnmet({ name, addr, port }: PushNodeState, why: "left" | "dead"): void {
     const address = formatAddress(addr, port);
+    if (address !== undefined && this.#table.get(name) === undefined)
+      this.#signalNonMember(name, address, why);
+  }
+
+  #signalNonMember(name: string, address: Address, why: "left" | "dead" | "otherCluster"): void {
     const effects: { signal(signal: InternalSignal): void } = this.#call.effects;
-    if (address !== undefined) effects.signal({ type: "addressLeft", peer: NO_PEER, address });
+    effects.signal({ type: "nonMember", peer: NO_PEER, name, address, why });
   }
 
   /**

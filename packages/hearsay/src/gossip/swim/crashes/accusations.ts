@@ -19,6 +19,7 @@ import type { Incarnation, Instant, PeerId, ProbeSeq } from "../../../core/kerne
 import { isGone } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import { knowsNacks } from "../versions.ts";
+import type { Closings } from "./closings.ts";
 import type { CrashContext } from "./context.ts";
 import type { BrokenWatch } from "./watches.ts";
 import { FINDINGS, WITNESSES_NEEDED } from "./wire.ts";
@@ -32,7 +33,7 @@ const MAX_ASKED = 3 * ASKED_PER_ROUND;
 const ROUNDS = 8;
 const MAX_RTT_MS = 0xffff;
 
-interface Accusation extends BrokenWatch {
+interface Accusation extends Omit<BrokenWatch, "process"> {
   /** The member's peer id, which changes when the member moves. */
   readonly peer: PeerId;
   /** The number of the indirect pings. */
@@ -48,11 +49,13 @@ interface Accusation extends BrokenWatch {
 export class Accusations {
   readonly witness: Witness;
   readonly #context: CrashContext;
+  readonly #closings: Closings;
   readonly #convict: (verdict: CrashVerdict) => void;
   private readonly open = new LazyMap<string, Accusation>();
   private readonly rounds = new Deadlines<string>();
 
-  constructor(context: CrashContext, convict: (verdict: CrashVerdict) => void) {
+  constructor(context: CrashContext, closings: Closings, convict: (verdict: CrashVerdict) => void) {
+    this.#closings = closings;
     this.#context = context;
     this.#convict = convict;
     this.witness = new Witness(context, (testimony) => {
@@ -65,8 +68,9 @@ export class Accusations {
     return this.rounds.next;
   }
 
-  start({ member, isFin, rttMs }: BrokenWatch): void {
+  start({ member, isFin, process, rttMs }: BrokenWatch): void {
     const { pinger, self } = this.#context;
+    if (isFin) this.#closings.begin(member, process, rttMs);
     this.#end(member.name);
     const accusation: Accusation = {
       member,
@@ -97,7 +101,7 @@ export class Accusations {
     const accusation = this.open.get(node);
     if (accusation?.asked.includes(witness) !== true) return;
     const finding = FINDINGS[number];
-    if (finding === "answered" || finding === "listening") return this.#end(node);
+    if (finding === "answered" || finding === "listening") return this.#acquit(node);
     if (finding !== "refused" && !(finding === "silent" && accusation.isFin)) return;
     accusation.incarnation = Math.max(accusation.incarnation, incarnation);
     this.#agree(accusation, witness);
@@ -105,7 +109,7 @@ export class Accusations {
 
   /** Handles the ack of an indirect ping. */
   handleAck(seq: ProbeSeq): void {
-    for (const [name, accusation] of this.open) if (accusation.seq === seq) this.#end(name);
+    for (const [name, accusation] of this.open) if (accusation.seq === seq) this.#acquit(name);
   }
 
   handleNack(seq: ProbeSeq, relay: Member): void {
@@ -159,7 +163,13 @@ export class Accusations {
     if (!this.#isCurrent(accusation)) return;
     const incarnation = Math.max(accusation.incarnation, member.incarnation) as Incarnation;
     const witnesses = [self, ...others].map(({ name }) => name);
-    this.#convict({ type: "verdict", node: member.name, incarnation, witnesses, rttMs });
+    const process = this.#closings.processOf(member.name);
+    this.#convict({ type: "verdict", node: member.name, incarnation, witnesses, rttMs, process });
+  }
+
+  #acquit(name: string): void {
+    this.#closings.retract(name);
+    this.#end(name);
   }
 
   #isCurrent({ member, peer }: Accusation): boolean {

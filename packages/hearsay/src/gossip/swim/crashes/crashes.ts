@@ -22,6 +22,7 @@ import type { PushPull } from "../exchange/push-pull.ts";
 import { isGone } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import { Accusations } from "./accusations.ts";
+import { Closings } from "./closings.ts";
 import { CrashContext } from "./context.ts";
 import type { CrashParts } from "./context.ts";
 import { HeldWatches } from "./held-watches.ts";
@@ -31,6 +32,7 @@ import type { CrashMessage } from "./wire.ts";
 
 export class Crashes {
   readonly accusations: Accusations;
+  readonly closings: Closings;
   private readonly context: CrashContext;
   private readonly watches: Watches | undefined;
   private readonly held: HeldWatches;
@@ -42,14 +44,20 @@ export class Crashes {
     const context = (this.context = new CrashContext(parts));
     const { call } = parts;
     this.#pushPull = pushPull;
-    this.verdicts = new Verdicts(context, claims);
-    this.accusations = new Accusations(context, (verdict) => this.verdicts.handleVerdict(verdict));
+    const closings = (this.closings = new Closings(context));
+    this.verdicts = new Verdicts(context, claims, closings);
+    this.accusations = new Accusations(context, closings, (verdict) => {
+      this.verdicts.handleVerdict(verdict);
+    });
     this.held = new HeldWatches(context, hasWatches);
     this.watches = hasWatches
       ? new Watches(context, {
           broken: (watch) => this.accusations.start(watch),
-          // A restarted seed knows no member until one contacts it.
-          restored: ({ address }) => pushPull.exchangeEarly(address, call.now, call.effects),
+          restored: ({ name, address }) => {
+            closings.retract(name);
+            // A restarted seed knows no member until one contacts it.
+            pushPull.exchangeEarly(address, call.now, call.effects);
+          },
         })
       : undefined;
   }
@@ -70,6 +78,7 @@ export class Crashes {
   handleMember(member: Member, isRestart = false): void {
     this.watches?.handleMember(member);
     this.held.handleMember(member);
+    this.closings.handleMember(member);
     this.verdicts.handleMember(member, isRestart, this.watches?.has(member) === true);
   }
 

@@ -16,16 +16,19 @@ import type { Claims } from "../claims/claims.ts";
 import { isGone } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { Dead } from "../wire.ts";
+import type { Closings } from "./closings.ts";
 import type { CrashContext } from "./context.ts";
 import type { CrashVerdict } from "./wire.ts";
 
 export class Verdicts {
   readonly #context: CrashContext;
   readonly #claims: Pick<Claims, "handleCrash">;
+  readonly #closings: Closings;
   /** The members whose last calls a verdict has started. */
   private readonly convicted = new LazySet<Member>();
 
-  constructor(context: CrashContext, claims: Pick<Claims, "handleCrash">) {
+  constructor(context: CrashContext, claims: Pick<Claims, "handleCrash">, closings: Closings) {
+    this.#closings = closings;
     this.#context = context;
     this.#claims = claims;
   }
@@ -39,6 +42,7 @@ export class Verdicts {
     const member = context.table.get(node);
     if (member === undefined || member === context.self || this.convicted.has(member)) return;
     if (isGone(member) || incarnation < member.incarnation) return;
+    this.#closings.begin(member, verdict.process, rttMs);
     const reason = { type: "crashed", by, witnesses } as const;
     this.#claims.handleCrash(member, incarnation, reason, context.patienceMs(rttMs));
     this.convicted.add(member);

@@ -53,6 +53,8 @@ export interface BrokenWatch {
   readonly member: Member;
   /** Whether the connection was closed, rather than reset. */
   readonly isFin: boolean;
+  /** The process that has held the watch, or an empty string if it has not named itself. */
+  readonly process: string;
   readonly rttMs: number;
 }
 
@@ -68,6 +70,7 @@ interface Connection {
   state: "opening" | "held" | "renewing";
   /** The time of the member's latest answer. */
   answeredAt: Instant;
+  process: string;
 }
 
 interface Watch {
@@ -199,7 +202,7 @@ export class Watches {
     const { effects } = this.#context.call;
     const exchange = ++this.dialed as ExchangeId;
     const stream = new StreamReader(WATCH_BUFFER_BYTES);
-    watch.connection = { exchange, stream, state: "opening", answeredAt: NEVER };
+    watch.connection = { exchange, stream, state: "opening", answeredAt: NEVER, process: "" };
     effects.dial(exchange, watch.member.address);
     (effects as RouteEffects).keepOpen?.(exchange);
     effects.write(exchange, WATCH_OPENER);
@@ -233,6 +236,7 @@ export class Watches {
   #handleAnswer(watch: Watch, connection: Connection, answer: WatchAnswer): void {
     const { call, config } = this.#context;
     this.#context.introduce(watch.member, answer);
+    connection.process ||= answer.process;
     if (answer.status === WATCH_STATUS.retest) this.#retest(watch);
     else if (answer.status !== WATCH_STATUS.held) {
       this.#retry(watch);
@@ -251,7 +255,7 @@ export class Watches {
   #handleEnd(watch: Watch, how: string): void {
     const { call, config, pinger } = this.#context;
     const { member, rttMs } = watch;
-    const { state, answeredAt } = watch.connection as Connection;
+    const { state, answeredAt, process } = watch.connection as Connection;
     this.#retry(watch);
     if (state === "opening") return;
     watch.wasBroken = true;
@@ -261,7 +265,7 @@ export class Watches {
     if (!isFin && !(how === "reset" && wasSilent)) return;
     const isCurrent = member.peer === watch.peer && !isGone(member);
     const hasDatagrams = rttMs < Infinity && !pinger.udpWatch.isBlocked(member);
-    if (isCurrent && hasDatagrams) this.#listener.broken({ member, isFin, rttMs });
+    if (isCurrent && hasDatagrams) this.#listener.broken({ member, isFin, process, rttMs });
   }
 
   #retry(watch: Watch): void {

@@ -82,6 +82,8 @@ export interface CrashVerdict {
   readonly incarnation: Incarnation;
   readonly witnesses: readonly string[];
   readonly rttMs: number;
+  /** The member's process if its watch was closed with a FIN, or else an empty string. */
+  readonly process: string;
 }
 
 export type CrashMessage = WitnessRequest | Testimony | CrashVerdict;
@@ -128,6 +130,7 @@ export const CRASH_MESSAGES: readonly MessageType<CrashMessage>[] = [
     incarnation,
     witnesses: list(node, 1 + WITNESSES_NEEDED),
     rttMs: uint16(),
+    process: identity.process,
   }),
 ];
 

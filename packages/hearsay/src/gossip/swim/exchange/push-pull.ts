@@ -521,12 +521,13 @@ export function mergeRows(
       case NODE_STATE.left: {
         const claim = { type: "dead", incarnation, node, from: node } as const;
         claims.handleDead(claim, source);
-        if (table.get(node) === undefined) claims.signalLeftAddress(row);
+        claims.signalUnmet(row, "left");
         break;
       }
       default: {
         const rumour = row.state === NODE_STATE.dead ? "dead" : "suspect";
         claims.handleStateRow({ node, incarnation }, rumour, source);
+        claims.signalUnmet(row, "dead");
       }
     }
   }

@@ -49,6 +49,8 @@ interface PingerInit {
   readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
   /** Called when a further member turns out to answer only over TCP. */
   readonly blocked?: () => void;
+  /** Called with the name in each ping that this node answers. */
+  readonly pinged?: (name: string) => void;
 }
 
 export class Pinger implements ProberEffects, RelayEffects {
@@ -64,6 +66,7 @@ export class Pinger implements ProberEffects, RelayEffects {
   readonly #peers: Peers;
   readonly #defaultPayload: PingerInit["ackPayload"];
   readonly #blocked: PingerInit["blocked"];
+  readonly #pinged: PingerInit["pinged"];
   readonly #call: CurrentCall;
   readonly #table: MemberTable;
   readonly #local: LocalMember;
@@ -82,6 +85,7 @@ export class Pinger implements ProberEffects, RelayEffects {
     this.#peers = init.peers;
     this.#defaultPayload = init.ackPayload;
     this.#blocked = init.blocked;
+    this.#pinged = init.pinged;
     this.#call = call;
     this.#table = table;
     this.#local = local;
@@ -226,6 +230,7 @@ export class Pinger implements ProberEffects, RelayEffects {
   handlePing(ping: Ping, from: Address, peer: PeerId): void {
     const isMeant = ping.node === "" || ping.node === this.#source.sourceNode;
     if (!isMeant) return this.drop("pingOfAnother");
+    this.#pinged?.(ping.sourceNode);
     // Most pings come from a member, and the address in the message is the same as the packet's
     // source.
     const isUsual = this.#table.byPeer(peer)?.aliveClaim.isAt(ping.sourceAddr, ping.sourcePort);

@@ -4,6 +4,7 @@
  */
 import type { PeerId } from "../../../../core/kernel/index.ts";
 import { crash, live, neverMet, respawn, victimSets } from "./crashes.ts";
+import { closeWatches, moveToOtherCluster, takeAddress, writeOff } from "./fates.ts";
 import { NAMES } from "./model-node.ts";
 import { ARBITER, DISK } from "./network.ts";
 import type { ArbiterCall, CallKind } from "./network.ts";
@@ -87,6 +88,61 @@ export const FAULTS = {
     [...model.nodes.keys()]
       .filter((i) => !live(model).includes(i))
       .map((i) => fault(`respawn ${NAMES[i]}`, () => respawn(model, i))),
+  /** A process is killed, and its watches close. No exit is reported. */
+  fin: (model) =>
+    each(model, "fin", (i) => {
+      closeWatches(model, i);
+      kill(model, i);
+    }),
+  /** A proxy closes the watches of a paused process, and then passes no connection. */
+  mislead: (model) =>
+    each(model, "mislead", (i) => {
+      cut(model, [i]);
+      model.network.block(i, i);
+      model.updateHost(i, { state: "paused" });
+      closeWatches(model, i);
+    }),
+  /** That process runs again, and refutes its death by datagrams. */
+  thaw: (model) =>
+    [...model.nodes.keys()]
+      .filter((i) => model.around.hosts[i]!.state === "paused")
+      .map((i) => fault(`thaw ${NAMES[i]}`, () => cut(model, [i]))),
+  /** A host reboots, and the spare node starts at its address. */
+  replace: (model) =>
+    each(model, "replace", (i) => {
+      writeOff(model, i);
+      kill(model, i);
+      takeAddress(model, i);
+    }),
+  /** A running node loses its address to the spare node. */
+  usurp: (model) =>
+    each(model, "usurp", (i) => {
+      writeOff(model, i);
+      split(model, [i]);
+      model.handle(i, { type: "command", command: { type: "address", isLost: true } });
+      takeAddress(model, i);
+    }),
+  /** A side loses its network and its lookups, and discovery drops it. */
+  drop: (model) =>
+    sides(model).map((side) =>
+      fault(`drop ${named(side)}`, () => {
+        for (const i of side) writeOff(model, i);
+        for (const i of side) model.updateHost(i, { isUnlisted: true });
+        split(model, side);
+      }),
+    ),
+  /** Discovery lists the dropped nodes again, and the partition lasts. */
+  relist: (model) => [
+    fault("relist", () => {
+      for (const i of model.nodes.keys()) model.updateHost(i, { isUnlisted: false });
+    }),
+  ],
+  /** A node restarts with another cluster name. */
+  rename: (model) =>
+    each(model, "rename", (i) => {
+      moveToOtherCluster(model, i);
+      kill(model, i);
+    }),
   /** Before the ring exists: two sides that know each other only from discovery's list. */
   estrange: (model) =>
     sides(model)

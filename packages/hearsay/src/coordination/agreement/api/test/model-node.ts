@@ -21,16 +21,12 @@ export type NodeInput = Input | { type: "sessionDown"; peer: PeerId; reason: Ses
 /** What it gives back. */
 export interface NodeOutputs {
   readonly ringName: string;
+  addressOf(node: number): string;
   post(from: number, to: number, message: AgreementMessage): void;
   notify(from: number, event: AgreementEvent): void;
 }
 
-const PEERS = {
-  has: () => true,
-  understands: () => true,
-  nameOf: (peer: PeerId) => NAMES[peer],
-  addressOf: (peer: PeerId) => NAMES[peer],
-} as unknown as Peers;
+const PEERS = { has: () => true, understands: () => true, nameOf: (peer: PeerId) => NAMES[peer] };
 
 /** Random ids made canonical: the same process in the same state draws the same one on each path. */
 export class Ids {
@@ -70,7 +66,9 @@ export class ModelNode {
     this.name = name;
     this.ringName = outputs.ringName;
     this.#rate = rate;
-    const parts = { name, peers: PEERS, probeIntervalMs: PROBE_INTERVAL_MS };
+    const addressOf = (peer: PeerId): string => outputs.addressOf(peer);
+    const peers = { ...PEERS, addressOf } as unknown as Peers;
+    const parts = { name, peers, probeIntervalMs: PROBE_INTERVAL_MS };
     this.protocol = new machine.AgreementProtocol(parts);
     const below = (bound: number): number => {
       // `drawId` asks for these two. All else is the jitter of waits.

@@ -6,7 +6,7 @@
  * @module
  */
 import type { AgreementEvent, QuorumRule, RingCommand } from "../../protocol/index.ts";
-import type { ViewMember } from "../../protocol/index.ts";
+import type { RingState, ViewMember } from "../../protocol/index.ts";
 import { MAP_RING_PREFIX, viewsOf } from "../../protocol/replicated-state.ts";
 import { isLeased, isQuorum } from "../../protocol/quorums.ts";
 import { votersOf } from "../../protocol/consensus/vote-count.ts";
@@ -24,6 +24,8 @@ import type { SeparateRings } from "./separate-rings.ts";
 
 export interface Setting {
   readonly rule: QuorumRule;
+  /** Whether the rule `majority` is the default policy, `"listed-majority"`. */
+  readonly isDefault?: boolean;
   readonly nodes: number;
   /** The last of them, which do not have the ring open at first. */
   readonly spares?: number;
@@ -57,6 +59,10 @@ interface Host {
   readonly claims: number;
   /** Whether the process has started on a vote file, and has not opened the ring yet. */
   readonly isUnopened: boolean;
+  /** The name of the node whose address it has taken. */
+  readonly address?: string;
+  /** Whether discovery has dropped the host, and gives it no lists. */
+  readonly isUnlisted?: boolean;
   /** The call of the arbiter that it waits for. */
   readonly call: { readonly id: number; readonly failsAt: number } | undefined;
 }
@@ -91,6 +97,7 @@ type Body<C> = C extends unknown ? Omit<C, "ring"> : never;
 /** Each program wants both, and asks again when it has lost one. */
 export const LOCKS = ["lock:x", "lock:y"];
 const CALL_LIMIT_MS = 2500;
+const LOOKUP_MS = 500;
 const HOUR_MS = 3_600_000;
 
 export class ModelState implements NodeOutputs {
@@ -139,6 +146,11 @@ export class ModelState implements NodeOutputs {
     return this.setting.keepsStates === true ? `${MAP_RING_PREFIX}ring` : "ring";
   }
 
+  /** In the model, an address is a name. */
+  addressOf(i: number): string {
+    return this.around.hosts[i]!.address ?? NAMES[i]!;
+  }
+
   /** The ring of a map has no locks. */
   get locks(): readonly string[] {
     return this.map === undefined ? LOCKS : [];
@@ -174,14 +186,16 @@ export class ModelState implements NodeOutputs {
     this.updateHost(i, { state: "running", call: undefined });
     this.map?.start(i, this.around.hosts[i]!.file !== undefined);
     this.handle(i, { type: "start" } as NodeInput);
-    if (this.setting.hasDiscovery === true) {
+    const { hasDiscovery = false, isDefault = false } = this.setting;
+    node.protocol.cluster.address = this.addressOf(i) as Address;
+    if (hasDiscovery || isDefault) {
       const process = `${node.name}${node.openings}`;
       this.handle(i, {
         type: "signal",
         signal: { type: "processNamed", peer: i as PeerId, process },
       });
-      this.handle(i, this.#listFor(i));
     }
+    if (hasDiscovery) this.handle(i, this.#listFor(i));
     for (const peer of this.nodes.keys())
       if (
         peer !== i &&
@@ -201,6 +215,7 @@ export class ModelState implements NodeOutputs {
     this.command(i, {
       type: "open",
       rule,
+      dropsUnlisted: this.setting.isDefault === true,
       isEligible: true,
       weight: 1,
       isDormant: false,
@@ -360,8 +375,13 @@ export class ModelState implements NodeOutputs {
       network.send(i, i, this.#commandOf({ type: "release", id: event.id }));
       if (LOCKS.includes(key) && event.why !== "ineligible")
         network.send(i, i, this.#commandOf(this.claim(i, key)));
-    } else if (event.type === "listWanted") network.send(i, i, this.#listFor(i));
-    else if (event.type === "ringMemoryLost") this.#loseMemory(node, event.cause);
+    } else if (event.type === "listWanted") {
+      // A default ring retries with each list, so its lookups need their real rate limit.
+      const ageMs = node.protocol.cluster.instances.ageAt(node.clockAt(around.time));
+      const isDue = this.setting.isDefault !== true || ageMs >= LOOKUP_MS;
+      const isAnswered = this.setting.hasDiscovery === true && !around.hosts[i]!.isUnlisted;
+      if (isDue && isAnswered) network.send(i, i, this.#listFor(i));
+    } else if (event.type === "ringMemoryLost") this.#loseMemory(node, event.cause);
   }
 
   /** Under `all`, each side acts. The only promise is that a whole network settles. */
@@ -380,7 +400,16 @@ export class ModelState implements NodeOutputs {
     const isForced = cause === "dismissed" && around.dismissed.length > 0;
     if (!isForced && views.every((view) => this.#remembers(view)))
       throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
-    this.#loseQuorum(isForced);
+    if (this.setting.isDefault === true && !this.network.isWhole) this.#leaveBehind(ring!);
+    else this.#loseQuorum(isForced);
+  }
+
+  /** The other side of a partition may have later commits. It must hold no lock and run no tick. */
+  #leaveBehind({ replicated, term }: Readonly<RingState>): void {
+    const { history } = this.around;
+    const grants = new Map([...history.grants].filter(([key]) => key.startsWith("tick:")));
+    const behind = { historyId: history.historyId, term: replicated ? term : Infinity };
+    Object.assign(history, emptyHistory(), { grants, behind });
   }
 
   #beginAnew(): void {
@@ -400,7 +429,7 @@ export class ModelState implements NodeOutputs {
   #loseQuorum(isForced = false): void {
     const { around, nodes, setting } = this;
     const { history } = around;
-    around.isVoid = setting.hasDiscovery !== true && !isForced;
+    around.isVoid = setting.hasDiscovery !== true && setting.isDefault !== true && !isForced;
     const isKept = nodes.some(({ ring }) => {
       return (
         ring?.role.lead === undefined &&
@@ -416,10 +445,11 @@ export class ModelState implements NodeOutputs {
     this.map?.forget();
   }
 
-  /** In the model, an address is a name. */
   #listFor(i: number): NodeInput {
     const { hosts, time } = this.around;
-    const names = NAMES.filter((_, k) => k !== i && (hosts[k]?.state ?? "dead") !== "dead");
+    const names = [...hosts.entries()]
+      .filter(([k, { state, isUnlisted }]) => k !== i && state !== "dead" && !isUnlisted)
+      .map(([k]) => this.addressOf(k));
     const now = this.nodes[i]!.clockAt(time);
     const lists = { addresses: names as Address[], refusing: [], overdue: [] };
     const listing = { askedAt: now, asOf: now, hasSelf: true, ...lists };

@@ -31,7 +31,62 @@ const APART: Scope = { ...THREE, isCold: true, apart: [0], faults: [["heal"]] };
 
 const LISTED = { ...THREE, hasDiscovery: true };
 
+const DEFAULT = { ...THREE, isDefault: true, nodes: 2, faultyMs: 14_000 };
+
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
+  {
+    name: "a crash counts although this node had no lease",
+    file: "recovery/endings.ts",
+    right: "since >= ring.leasedUntil",
+    wrong: "false",
+    scope: { ...DEFAULT, nodes: 3, spares: 1, faults: [["split b"], ["join"], ["fin a"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "newcomers become a quorum that a member with a lease does not know",
+    file: "group/leader.ts",
+    right: "!hidesQuorum(step, lead, replicated)",
+    wrong: "true",
+    scope: {
+      ...DEFAULT,
+      nodes: 4,
+      spares: 2,
+      faults: [["split b"], ["join c"], ["join d"], ["fin a"]],
+    },
+    breaks: "tokens grow",
+  },
+  {
+    name: "a leader that was blocked uses its tie-break at once",
+    file: "grants/fence.ts",
+    right: "resumed !== undefined && !others.some(isHeard)",
+    wrong: "false",
+    scope: { ...DEFAULT, faults: [["mislead a"], ["thaw"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "a node that has lost its address uses its tie-break",
+    file: "agreement/protocol/agreement.ts",
+    right: "this.cluster.isAddressLost = command.isLost",
+    wrong: "0",
+    scope: { ...DEFAULT, nodes: 3, spares: 1, faults: [["usurp a"]] },
+    breaks: "one holder of a grant",
+  },
+  {
+    name: "a list lasts longer than the other side waits",
+    file: "agreement/protocol/instance-list.ts",
+    right: "11 * SECOND_MS",
+    wrong: "30 * SECOND_MS",
+    scope: { ...DEFAULT, hasDiscovery: true, faultyMs: 32_000, faults: [["drop a"]] },
+    breaks: "one owner of a key",
+  },
+  {
+    name: "a side that is listed again continues with its old quorum",
+    file: "recovery/recovery.ts",
+    right: "facts.now >= doubt.from",
+    wrong: "false",
+    scope: { ...DEFAULT, hasDiscovery: true, faultyMs: 32_000, faults: [["drop a"], ["relist"]] },
+    breaks: "one holder of a grant",
+  },
   {
     name: "the prior view needs no quorum",
     file: "agreement/protocol/replicated-state.ts",

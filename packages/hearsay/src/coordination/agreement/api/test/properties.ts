@@ -59,6 +59,8 @@ export interface History {
   view: readonly ViewMember[];
   /** With an arbiter, a ring can begin anew. Replicated states of earlier terms may then be lost. */
   firstTerm: number;
+  /** The states of this history before this term are on the other side of a partition. */
+  behind?: { readonly historyId: number; readonly term: number };
   /** Runs, by history id and term. */
   readonly leaders: Map<string, number>;
   readonly grants: Map<string, { readonly name: string; readonly token: number }>;
@@ -82,6 +84,7 @@ export class Properties {
   checkState(history: History, { role, replicated, isCommitted, run }: Readonly<RingState>): void {
     if (replicated === undefined) return;
     const { id, historyId, term, version } = replicated.position;
+    if (historyId === history.behind?.historyId && term < history.behind.term) return;
     if (role.type === "leader") this.#checkLeadership(history, `${historyId} ${term}`, run);
     const { origin } = replicated;
     if (origin !== undefined && origin.term > history.firstTerm) {

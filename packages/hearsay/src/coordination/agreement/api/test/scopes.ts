@@ -103,7 +103,47 @@ const WITH_SILENT_VOTERS: NamedScope[] = [
   ]),
 ];
 
+const PAIR = { ...MAJORITY, isDefault: true, nodes: 2, slow: "a", faultyMs: 14_000 } as const;
+const TAKEOVER: Milestone[] = ["new leader", "memory lost", "view shrinks"];
+
+/** The fates that only the default policy accepts, and the fence of a node that still runs. */
+const WITH_DEFAULT_POLICY: NamedScope[] = [
+  named(
+    { ...PAIR, survivesOneLoss: true, losesNothing: true, faults: [["release", "tick"], ["fin"]] },
+    [...TAKEOVER, "grant moves", "tick runs"],
+  ),
+  named({ ...PAIR, nodes: 3, survivesOneLoss: true, faults: [["fin"], ["fin"]] }, TAKEOVER),
+  named({ ...PAIR, faults: [["cut", "split", "pause"], ["fin a"]] }, TAKEOVER),
+  named({ ...PAIR, nodes: 3, spares: 1, faults: [["split b"], ["join"], ["fin a"]] }, TAKEOVER),
+  named(
+    { ...PAIR, nodes: 4, spares: 2, faults: [["split b"], ["join c"], ["join d"], ["fin a"]] },
+    TAKEOVER,
+  ),
+  ...["a", "b"].map((leaderName) =>
+    named({ ...PAIR, leaderName, faults: [["mislead a"], ["thaw"]] }, TAKEOVER),
+  ),
+  named({ ...PAIR, nodes: 3, spares: 1, survivesOneLoss: true, faults: [["replace"]] }, [
+    "memory lost",
+    "view grows",
+  ]),
+  named({ ...PAIR, nodes: 3, spares: 1, faults: [["release", "tick"], ["usurp a"]] }, TAKEOVER),
+  named({ ...PAIR, nodes: 3, faults: [["rename"], ["rename"]] }, TAKEOVER),
+  ...[2, 3].map((nodes) =>
+    named(
+      {
+        ...PAIR,
+        nodes,
+        hasDiscovery: true,
+        faultyMs: 32_000,
+        faults: [["drop"], ["tick", "relist"]],
+      },
+      [...TAKEOVER, "tick runs"],
+    ),
+  ),
+];
+
 export const GATE_SCOPES: readonly NamedScope[] = [
+  ...WITH_DEFAULT_POLICY,
   ...WITH_SILENT_VOTERS,
   named({ ...STORED, nodes: 2, faults: [["reboot"], ["lend", "join"]] }, UPDATES),
   named({ ...STORED, nodes: 2, faults: [["leave b"], ["reboot b"], ["lend", "join"]] }, [
@@ -370,6 +410,7 @@ export const NIGHTLY_SCOPES: readonly NamedScope[] = [
 function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
   const {
     rule,
+    isDefault,
     nodes,
     hasDiscovery,
     hasDisks,
@@ -383,6 +424,7 @@ function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
     faults,
   } = scope;
   const traits = [
+    isDefault && `by default, led by ${scope.leaderName ?? "a"}`,
     hasDiscovery && "discovery",
     hasDisks && "disks",
     hasMap && "a map",

@@ -28,6 +28,8 @@ export interface Scope extends Setting {
   readonly isCold?: boolean;
   /** Whether the ring must settle without a dead node, although no exit is reported. */
   readonly survivesOneLoss?: boolean;
+  /** How long a path continues after its last fault. @default FAULTY_MS */
+  readonly faultyMs?: number;
 }
 
 export interface Finding {
@@ -166,9 +168,9 @@ class Search {
   /** Nothing can arrive, and the next timer is at `dueAt`. */
   #isEnd(since: number, dueAt: number): boolean {
     const model = this.#model;
-    const { rule } = this.#scope;
+    const { rule, faultyMs = FAULTY_MS } = this.#scope;
     if (model.network.isWhole && isSettled(model)) return this.#onSettled();
-    if (dueAt <= since + FAULTY_MS) return false;
+    if (dueAt <= since + faultyMs) return false;
     const wanting = model.nodes.filter(
       ({ ring }) => ring?.wanted.isEligible && !ring.wanted.isClosing,
     );

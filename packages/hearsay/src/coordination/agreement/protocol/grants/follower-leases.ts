@@ -7,7 +7,7 @@
  * it.
  * @module
  */
-import { later } from "../../../../core/kernel/index.ts";
+import { later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { statePositionOf, persist } from "../ring-state.ts";
 import type { FollowerLeases, RingStep } from "../ring-state.ts";
@@ -28,16 +28,45 @@ export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: RingH
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
   if (statePositionOf(ring).version < version) return;
   const hadLease = state.leaseUntil !== undefined;
+  state.leasedUntil = Math.max(state.leasedUntil, stamp + leaseMs) as Instant;
   state.leaseUntil = Math.max(state.leaseUntil ?? now, stamp + leaseMs) as Instant;
+  if (stamp >= (state.resumed?.at ?? 0) && ring.role.lead === undefined) state.doubt = undefined;
+  if (stamp >= (state.resumed?.at ?? 0)) state.resumed = undefined;
   if (hadLease) return;
   reviewClaims(step);
   step.notify({ type: "ringChanged" });
 }
 
-/** Runs before each input, so that a new lease cannot hide the expiry of the previous lease. */
-export function expireLease(step: RingStep): void {
-  const state: FollowerLeases = step.ring;
-  if (state.leaseUntil === undefined || step.now < state.leaseUntil) return;
+/**
+ * The only member of a cluster cannot lose its work to another, so its lease does not end. Runs
+ * after each input, so that the lease has an end again before another member is admitted.
+ */
+export function reviewSolitude({ ring, cluster, now, timing }: RingStep): void {
+  const state: FollowerLeases = ring;
+  const { dropsUnlisted, replicated, role } = ring;
+  if (state.leaseUntil === undefined) return;
+  const isAlone =
+    dropsUnlisted &&
+    cluster.live.size === 0 &&
+    role.lead?.followers.size === 1 &&
+    replicated?.members.length === 1 &&
+    replicated.prior?.every(({ run }) => run === ring.run) !== false &&
+    !cluster.hasExternalWork &&
+    cluster.mayAct(cluster.failedSince()).length === 0;
+  if (isAlone) state.leaseUntil = NEVER;
+  else if (state.leaseUntil === NEVER) state.leaseUntil = later(now, timing.leaseMs);
+}
+
+/**
+ * Runs before each input, so that a new lease cannot hide the expiry of the previous lease.
+ * @param dueAt the ring's deadline, which shows whether the process was blocked
+ */
+export function expireLease(step: RingStep, dueAt: Instant): void {
+  const { ring, now, timing } = step;
+  const state: FollowerLeases = ring;
+  if (now - dueAt > timing.leaseMs / 2)
+    state.resumed = { at: now, term: ring.term, round: ring.role.lead?.round ?? 0 };
+  if (state.leaseUntil === undefined || now < state.leaseUntil) return;
   state.leaseUntil = undefined;
   reviewClaims(step);
   step.notify({ type: "ringChanged" });
@@ -63,6 +92,11 @@ export function makePromise({ ring, now }: RingStep, holder: LeaseHolder, term: 
   state.promise = { holder, term, endsAt, vote: undefined, isCampaignDue: false };
 }
 
+/** Called by the winner of an election that has accounted for the doubted members. */
+export function endDoubt(state: FollowerLeases, now: Instant): void {
+  if (now >= (state.doubt?.from ?? Infinity)) state.doubt = undefined;
+}
+
 export function endPromise(state: FollowerLeases): void {
   state.promise = undefined;
 }
@@ -70,5 +104,7 @@ export function endPromise(state: FollowerLeases): void {
 /** Drops the lease and the promise, which end when the replicated state is discarded. */
 export function dropLeases(state: FollowerLeases): void {
   state.leaseUntil = undefined;
+  state.leasedUntil = -Infinity as Instant;
+  state.doubt = undefined;
   state.promise = undefined;
 }

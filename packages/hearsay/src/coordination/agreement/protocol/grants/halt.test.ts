@@ -4,7 +4,7 @@ import { LedRing } from "../test/led-ring.ts";
 import { haltOf, mayAct } from "./halt.ts";
 import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
 
-const explain = ({ ring, cluster, now }: LedRing) => haltOf(ring, cluster, "a", now);
+const explain = haltOf;
 
 test("a node acts with a committed view, and under a policy only until its lease ends", () => {
   const step = new LedRing();
@@ -60,4 +60,23 @@ test("a halt does not name a leader that this node does not know", () => {
   step.ring.arbitration.leader = UNKNOWN_LEADER;
   const words = "this node has no lease: the arbiter has not confirmed one";
   expect(explain(step)).toMatchObject({ words });
+});
+
+test.for<[string, (step: LedRing) => unknown]>([
+  ["Restore the connection, or restart each of those members with the same name", () => {}],
+  ["with the same address", (step) => step.listedMajority()],
+  ["Restart each of those members", (step) => (step.exit("b"), step.exit("c"))],
+  [
+    "with the same snapshot directory",
+    (step) =>
+      Object.assign(step.listedMajority().replicated.members[1]!.process!, { hasDisk: true }),
+  ],
+])("a halt names members by address, and a remedy that can work: %s", ([cure, arrange]) => {
+  const step = new LedRing().leaderless();
+  for (const name of "bc") step.down(name);
+  arrange(step);
+  expect(explain(step)).toMatchObject({
+    words: "this node sees 1 of 3 voters, without b, c (at 2, 3)",
+    cure: expect.stringContaining(cure),
+  });
 });

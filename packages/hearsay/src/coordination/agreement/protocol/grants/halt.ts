@@ -12,9 +12,10 @@ import { viewsOf } from "../replicated-state.ts";
 import type { ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import type { QuorumRule } from "../quorums.ts";
-import type { ListObstacle, RingState } from "../ring-state.ts";
+import type { CandidateFacts, Fence, ListObstacle, RingState } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { votersOf } from "../consensus/vote-count.ts";
+import { fenceOf } from "./fence.ts";
 import { otherPolicyOf } from "./tick-memory.ts";
 
 /** The reason why a node may not act, with a remedy. */
@@ -29,15 +30,21 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
  * other members are only counted.
  */
 const MAX_LISTED = 5;
-const REMOVE =
-  "Bring those members back. If they have exited permanently, remove each with forceLeave";
 const OPEN =
   "A member that has restarted votes only after it has opened the map or ring again, and while its disk works";
-const ON_DISK =
-  "A member whose votes are on a disk is waited for after its exit: restart it with the same snapshot directory";
 const SLOW = 'If round trips take more than a second, use the preset "wan"';
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
+const REMOVE = "If they have exited permanently, remove each with forceLeave";
+
+const FENCES: Readonly<Record<Fence["cause"], readonly [cause: string, cure: string]>> = {
+  blocked: ["this node was blocked, and has had no answer since", CONNECT],
+  addressLost: ["this host has lost the node's address", "Restore the address"],
+  unlisted: [
+    "discovery may have dropped this node",
+    "Restore the connection to those members, and check that discovery lists this node",
+  ],
+};
 
 /**
  * Every election writes to the disk, so a write that has taken less time than this does not explain
@@ -83,17 +90,24 @@ export function isReachable(
 }
 
 /** Describes why a node may not act, or why it has no leader. */
-export function haltOf(
-  ring: Readonly<RingState>,
-  cluster: ClusterState,
-  self: string,
-  now: Instant,
-): Halt {
+export function haltOf(facts: CandidateFacts): Halt {
+  const { ring, cluster, self, now } = facts;
   const { rule, replicated, awaited } = ring;
   const { isFailing, saved, asked, askedAt } = ring.disk;
   if (saved < asked && (isFailing || now - askedAt >= SLOW_WRITE_MS)) return DISK_HALT;
-  if (ring.obstacle !== undefined) return listHalt(ring.obstacle);
+  if (ring.obstacle !== undefined) return listHalt(facts, ring.obstacle);
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
+  const fence = ring.doubt ?? fenceOf(facts);
+  if (fence !== undefined && (ring.role.lead ?? awaited) !== undefined) {
+    const [cause, cure] = FENCES[fence.cause];
+    const words = `${cause}, so ${named(facts, fence.names)} may have continued without this node`;
+    return {
+      why: awaited ? "memberMissing" : "noLease",
+      words,
+      cure: `${cure}. ${REMOVE}`,
+      missing: fence.names,
+    };
+  }
   const isHere = ({ name, voterId }: ViewMember): boolean => {
     if (name === self) return voterId === ring.voterId;
     return isReachable(ring, cluster, name);
@@ -114,21 +128,24 @@ export function haltOf(
   const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
   if (missing.length > 0) {
     const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
-    const words = `this node sees ${seen}, without ${listed(missing)}`;
+    const words = `this node sees ${seen}, without ${named(facts, missing)}`;
     const areRunning = missing.every((name) => cluster.live.has(name) && !cluster.is(name, "gone"));
-    const awaitsDisk = voters.some(
-      (one) => !isSeen(one) && one.process?.hasDisk === true && cluster.hasExited(one),
-    );
-    const hints = areRunning ? [OPEN, SLOW] : awaitsDisk ? [ON_DISK] : [];
-    return { why: whyOf(rule), words, cure: [...hints, REMOVE].join(". "), missing };
+    const hasDisk = voters.some((one) => !isSeen(one) && one.process?.hasDisk === true);
+    const cure = areRunning ? `${CONNECT}. ${OPEN}. ${SLOW}` : cureOf(facts, missing, hasDisk);
+    return { why: whyOf(rule), words, cure, missing };
   }
   if (awaited !== undefined && awaited.length > 0) {
     const keeper = cluster.offlineStates.get(ring.name)?.name;
     const words =
       keeper !== undefined && awaited.includes(keeper)
-        ? `the ring's latest state is on the disk of ${keeper}, so this node waits for ${listed(awaited)}`
-        : `the ring may still be active on ${listed(awaited)}, which this node does not see`;
-    return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
+        ? `the ring's latest state is on the disk of ${keeper}, so this node waits for ${named(facts, awaited)}`
+        : `the ring may still be active on ${named(facts, awaited)}, which this node does not see`;
+    return {
+      why: whyOf(rule),
+      words,
+      cure: cureOf(facts, awaited, ring.disk.isUsed),
+      missing: awaited,
+    };
   }
   const policy = otherPolicyOf(ring);
   if (policy !== undefined) {
@@ -156,8 +173,8 @@ export function haltOf(
       return cluster.seeds.isUnresolved ? UNRESOLVED_HALT : CALL_HALT;
     // Check the seeds here, because a node that keeps yielding to other candidates never finishes
     // an election that would find this obstacle.
-    const silent = seedObstacle({ ring, cluster }, cluster.participants.length + 1);
-    if (silent !== undefined && isLeased(rule)) return listHalt(silent);
+    const silent = seedObstacle(facts, cluster.participants.length + 1);
+    if (silent !== undefined && isLeased(rule)) return listHalt(facts, silent);
   }
   const holder = laterStateHolder(ring);
   if (holder !== undefined) {
@@ -170,11 +187,12 @@ export function haltOf(
   );
   if (isStuck && unopened.length > 0) {
     const why = ring.committed === undefined ? "notAgreed" : "noLease";
-    const words = `this node waits for the votes of ${listed(unopened)}`;
+    const words = `this node waits for the votes of ${named(facts, unopened)}`;
     return { why, words, cure: OPEN, missing: unopened };
   }
   const unanswered = [...ring.unanswered];
-  const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
+  const waits =
+    unanswered.length > 0 ? `, and waits for an answer from ${named(facts, unanswered)}` : "";
   if (ring.committed === undefined) {
     const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
     return {
@@ -188,11 +206,29 @@ export function haltOf(
   return { why: "noLease", words: `${lack}${waits}`, cure: `${CONNECT}. ${SLOW}`, missing };
 }
 
-function listHalt(obstacle: ListObstacle): Halt {
+/** The remedies for missing members. Only `"listed-majority"` takes an address for an identity. */
+function cureOf(
+  { ring, cluster }: CandidateFacts,
+  names: readonly string[],
+  hasDisk: boolean,
+): string {
+  const mayRun = names.some((name) => !cluster.is(name, "stopped"));
+  const byAddress = ring.dropsUnlisted && names.every((name) => cluster.addressOf(name));
+  const same = hasDisk ? "snapshot directory" : byAddress ? "address" : "name";
+  const restart = `each of those members with the same ${same}`;
+  return `${mayRun ? "Restore the connection, or restart" : "Restart"} ${restart}. ${REMOVE}`;
+}
+
+function named({ cluster }: CandidateFacts, names: readonly string[]): string {
+  const addresses = names.map((name) => cluster.addressOf(name) ?? "an unknown address");
+  return `${listed(names)} (at ${listed(addresses)})`;
+}
+
+function listHalt(facts: CandidateFacts, obstacle: ListObstacle): Halt {
   const halt = { why: "notAgreed", missing: [] } as const;
   if (obstacle.type === "silentSeeds" && obstacle.lost !== undefined) {
-    const words = `the members ${listed(obstacle.lost)} are unreachable, but may run the ring on the other side of a partition`;
-    return { ...halt, words, cure: REMOVE, missing: obstacle.lost };
+    const words = `the members ${named(facts, obstacle.lost)} are unreachable, but may run the ring on the other side of a partition`;
+    return { ...halt, words, cure: cureOf(facts, obstacle.lost, false), missing: obstacle.lost };
   }
   if (obstacle.type === "silentSeeds") {
     const words = `no answer comes from the configured addresses ${listed(obstacle.addresses)}, where a majority may already run the ring`;

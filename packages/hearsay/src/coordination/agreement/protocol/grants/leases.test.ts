@@ -92,9 +92,9 @@ test.for([{ stamp: undefined }, { stamp: 2001 }, { stamp: -3000 }, { version: 2 
 test("a lease counts from its stamp, and an older stamp does not shorten it", () => {
   const step = new LedRing().at(2000);
   for (const stamp of [1000, 500]) renewOwnLease(step, { ...HEARTBEAT, stamp });
-  expireLease(step.at(5999));
+  expireLease(step.at(5999), step.now);
   expect(step.ring.leaseUntil).toBe(6000);
-  expireLease(step.at(6000));
+  expireLease(step.at(6000), step.now);
   expect([step.ring.leaseUntil, step.events]).toEqual([undefined, [{ type: "ringChanged" }]]);
 });
 
@@ -111,7 +111,7 @@ test("a granted lock starts with the lease, and ends with the lease", () => {
   step.grant("a", "lock:x");
   addClaim(step, step.claim("a", "lock:x"));
   renewOwnLease(step.at(1000), HEARTBEAT);
-  expireLease(step.at(6000));
+  expireLease(step.at(6000), step.now);
   expect(step.events).toMatchObject([
     { type: "claimGranted" },
     { type: "ringChanged" },

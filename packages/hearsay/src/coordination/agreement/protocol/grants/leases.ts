@@ -18,6 +18,7 @@ import type { Follower, LeaderState, Owning, HeartbeatState } from "../leader-st
 import { FEW_FOLLOWERS, SILENT_HEARTBEATS, READ_HEARTBEATS } from "../timing.ts";
 import type { LeaseRequest } from "../wire.ts";
 import { hasQuorum, meetsFixedQuorum } from "../consensus/follower-quorums.ts";
+import { fenceOf } from "./fence.ts";
 import { markDue } from "../consensus/leader-schedule.ts";
 
 /**
@@ -86,7 +87,7 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
   const state = lead as Owning<HeartbeatState>;
   if (round > lead.confirmedRound) state.unconfirmedHeartbeats = 0;
   state.confirmedRound = Math.max(lead.confirmedRound, round);
-  if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
+  if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round) || fenceOf(step)) return;
   state.leasedRound = Math.max(lead.leasedRound, round);
   for (const follower of lead.followers.values()) {
     const confirmed = follower.offers.findLastIndex((one) => one.round <= round) + 1;

@@ -20,6 +20,7 @@ import { supportersOf } from "../consensus/vote-count.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import type { Election, RingFacts, RingState, RingStep, LeasePromise } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
+import { fenceOf } from "./fence.ts";
 import { endPromise } from "./follower-leases.ts";
 import { hasQuorum } from "../consensus/follower-quorums.ts";
 
@@ -35,7 +36,7 @@ export function hasReadLease(view: RingFacts): boolean {
   const isFresh = (stamp: number): boolean => now < stamp + timing.readLeaseMs;
   // No candidate takes over within `silenceMs` of a write to the arbiter.
   if (ring.rule === "arbiter") return isFresh(ring.arbitration.wroteAt);
-  return hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
+  return !fenceOf(view) && hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
 }
 
 /**

@@ -225,12 +225,14 @@ function noteOtherPolicy({ ring, now }: RingStep, rule: string): void {
 function heldUntil({ ring, cluster, now }: RingStep): number {
   const { heldUnder, awaited } = ring.memory;
   if (ring.replicated !== undefined) return -Infinity;
-  if ([...awaited].some((name) => !cluster.live.has(name))) return now;
+  const endOf = (name: string): number =>
+    (ring.dropsUnlisted ? cluster.recordOf(name).crash?.at : undefined) ?? now;
+  const lastEnd = Math.max(...[...awaited].filter((name) => !cluster.live.has(name)).map(endOf));
   // Under `all`, running a tick twice is better than skipping it. With an arbiter, the record
   // contains the ticks.
   const isExempt = ring.rule === "all" || ring.rule === "arbiter";
   if (heldUnder !== "" && !(isExempt && heldUnder === ring.rule)) return now;
-  return isExempt ? -Infinity : cluster.unknownPeerDroppedAt;
+  return isExempt ? lastEnd : Math.max(lastEnd, cluster.unknownPeerDroppedAt);
 }
 
 /** Restores the inherited ticks from the vote file. */

@@ -11,12 +11,14 @@ import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arb
 import { ClaimTable } from "../claim-table.ts";
 import { noteClaim, onRelease, reviewReleases } from "../grants/deferred-releases.ts";
 import { markLockDue } from "../grants/due-locks.ts";
+import { fenceOf } from "../grants/fence.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
 import {
   countRound,
   scheduleExtraRound,
   sendHeartbeats,
   forgetEndedLeases,
+  leaseEndOf,
 } from "../grants/leases.ts";
 import {
   hasQuorum,
@@ -139,6 +141,7 @@ export function advanceLeader(step: RingStep, lead: LeaderState): void {
   reviewReleases(step, lead);
   if (lead.isDue && hasLostQuorum(step, replicated)) return becomeLeaderless(step);
   if (step.now >= lead.reviewAt) pollMissing(step, lead, replicated);
+  if (fenceOf(step) !== undefined) return;
   if (!ring.isCommitted) commit(step, lead, replicated);
   if (ring.isCommitted && lead.isDue) proceed(step, lead, replicated);
   if (ring.rule === "arbiter" && ring.role.lead === lead) keepLeaderRecord(step, lead);
@@ -247,7 +250,9 @@ function commit(step: RingStep, lead: LeaderState, replicated: ReplicatedState):
   const isChosen =
     ring.rule === "arbiter"
       ? isWithAllListed(step, lead, hasAccepted)
-      : hasQuorum(step, lead, hasAccepted) && !awaitsOtherHalf(step, lead, replicated, hasAccepted);
+      : hasQuorum(step, lead, hasAccepted) &&
+        !awaitsOtherHalf(step, lead, replicated, hasAccepted) &&
+        !hidesQuorum(step, lead, replicated);
   if (!isChosen) {
     // A leaving leader may exit before the new voters answer. They could then never get the votes
     // of the previous view, so the leader tells them as soon as that view has accepted.
@@ -287,6 +292,21 @@ function awaitsOtherHalf(
   });
   if (!isLeased(step.ring.rule) || 2 * lacking.length !== voters.length) return false;
   return lacking.some((member) => lead.followers.has(member.name) && !isSilent(step, lead, member));
+}
+
+/**
+ * Whether the view's newcomers are a quorum, while a member with a lease has not accepted the view.
+ * After a crash, that member would take its lease as proof that it knows all who can act.
+ */
+function hidesQuorum(step: RingStep, lead: LeaderState, state: ReplicatedState): boolean {
+  const { ring, now } = step;
+  const isNew = ({ settledWeight }: ViewMember): boolean => settledWeight === 0;
+  if (!ring.dropsUnlisted || !isQuorum(ring.rule, votersOf(state.members, isNew))) return false;
+  const isUnaware = (one: ViewMember): boolean =>
+    (followerOf(lead, one)?.version ?? 0) < state.position.version &&
+    now < leaseEndOf(lead, one.run);
+  const unaware = state.members.filter((one) => !isNew(one) && isUnaware(one));
+  return step.cluster.mayAct(unaware.map(({ name }) => name)).length > 0;
 }
 
 /**

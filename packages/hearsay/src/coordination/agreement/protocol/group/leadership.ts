@@ -5,6 +5,7 @@
 import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { forgetReleases } from "../grants/deferred-releases.ts";
+import { endDoubt } from "../grants/follower-leases.ts";
 import { indexChange, indexState } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, otherPolicyOf, ticksOf } from "../grants/tick-memory.ts";
 import {
@@ -81,6 +82,7 @@ const ARBITRATED_HISTORY_ID = 1;
 export function winElection(step: RingStep, election: Election, result: ElectionResult): void {
   const { ring, now, timing } = step;
   invariant(election.term === ring.term, "a candidate wins only the term of its own vote");
+  endDoubt(ring, now);
   const supporters = [...supportersOf(step, election)];
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
   const inherited = { leasesEndAt: later(now, leasesMs) };
@@ -135,12 +137,12 @@ export function winElection(step: RingStep, election: Election, result: Election
       members: newcomers,
       prior: ring.replicated?.prior,
     });
-  const { loss } = result;
+  const { loss, endedAt = now } = result;
   const otherPolicy = otherPolicyOf(ring);
   if (loss !== undefined) {
     step.notify({ type: "ringMemoryLost", ...loss });
     forgetSighting(ring);
-    limitMemory(step, now);
+    limitMemory(step, endedAt);
   } else if (otherPolicy !== undefined) {
     // The ticks of the ring with the other policy are lost, because its last member did not pass
     // them on.
@@ -148,7 +150,8 @@ export function winElection(step: RingStep, election: Election, result: Election
   }
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
-  const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
+  const lostEndAt = Math.max(now, endedAt + Math.max(ring.graceMs, timing.graceMs)) as Instant;
+  const leasesEndAt = result.type === "recovered" ? lostEndAt : now;
   // Compute this bound before the answers raise the floor, because their floors already include the
   // time without a leader.
   const ownBound = ring.replicated === undefined ? 0 : lostTokenBound(step, ring.replicated);
@@ -159,7 +162,9 @@ export function winElection(step: RingStep, election: Election, result: Election
     if (loss !== undefined) lastToken = renewTokens(step, ring.replicated, lastToken);
   }
   const grantsAt =
-    loss === undefined || hasNoExternalWork(step) ? earliest : later(now, timing.graceMs);
+    loss === undefined || hasNoExternalWork(step)
+      ? earliest
+      : (Math.max(earliest, lostEndAt) as Instant);
   startLeadership(step, {
     leasesEndAt,
     grantsAt,
@@ -211,11 +216,14 @@ function idHolders(
  * external work gets no grant before all members know about it (see `next-grants.ts`), and this
  * node's lease proves that this node is a member.
  */
-function hasNoExternalWork({ ring: { replicated, leaseUntil } }: RingStep): boolean {
+function hasNoExternalWork({ ring, cluster }: RingStep): boolean {
+  const { replicated, leaseUntil, dropsUnlisted } = ring;
+  // A member that was replaced at its address may still be running.
+  const mayRun = (name: string): boolean => dropsUnlisted && cluster.is(name, "silent");
   if (replicated === undefined || leaseUntil === undefined) return false;
   return viewsOf(replicated)
     .flat()
-    .every(({ process }) => process?.hasExternalWork === false);
+    .every(({ name, process }) => process?.hasExternalWork === false && !mayRun(name));
 }
 
 /**
@@ -355,9 +363,10 @@ export function notePriorCommit(lead: LeaderState): void {
 export function witnessesOf({ ring }: RingStep): Witnesses {
   const { rule, replicated } = ring;
   if (!hasQuorums(rule) || replicated === undefined) return NO_WITNESSES;
-  // Omit the placeholders, so that standby voters take their places.
+  // Omit the placeholders, so that standby voters take their places. By default, a member without a
+  // vote can recover the ring while its lease lasts.
   const voters = replicated.members
-    .filter((one) => one.isVoter && !isPlaceholder(one))
+    .filter((one) => (one.isVoter || ring.dropsUnlisted) && !isPlaceholder(one))
     .slice(0, MAX_WITNESSES);
   return {
     witnesses: voters.map(({ name }) => name),

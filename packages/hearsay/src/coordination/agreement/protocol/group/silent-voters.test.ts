@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { UNLISTED_MS } from "../recovery/endings.ts";
+import { UNLISTED_MS } from "../instance-list.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { isPlaceholder, placeholderOf } from "../replicated-state.ts";

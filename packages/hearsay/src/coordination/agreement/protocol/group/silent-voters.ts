@@ -13,7 +13,7 @@
  * @module
  */
 import { isAnswering } from "../consensus/follower-quorums.ts";
-import { isLongUnlisted } from "../recovery/discovery-check.ts";
+import { absenteeOf, endingOf } from "../recovery/endings.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState } from "../leader-state.ts";
 import { placeholderOf } from "../replicated-state.ts";
@@ -73,8 +73,8 @@ function withVotes(view: readonly ViewMember[], voters: readonly ViewMember[]): 
 }
 
 /**
- * Whether there is stronger evidence than silence that a voter is gone: it has left, exited or
- * restarted, or was removed.
+ * Whether there is stronger evidence than silence that a voter is gone: it has left or exited, or
+ * has a fate that the policy accepts.
  */
 function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): boolean {
   const { cluster } = step;
@@ -83,7 +83,9 @@ function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): bool
   if (settings !== undefined) return !settings.isEligible || cluster.hasExited(settings);
   const answersAsAnotherVoter = lead.followers.has(name) || lead.closed.has(name);
   if (answersAsAnotherVoter || cluster.hasExited(voter)) return true;
-  return cluster.is(name, "ended") || isLongUnlisted(step, name);
+  // A disk does not matter here, because a quorum commits the removal.
+  const absentee = absenteeOf({ ...voter, isVoter: false });
+  return cluster.is(name, "left") || endingOf(step, absentee, new Map()) !== undefined;
 }
 
 /**

@@ -15,7 +15,8 @@ import { hasObjection, supportersOf, votersOf } from "../consensus/vote-count.ts
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
 import { isDroppedByExactList } from "./discovery-check.ts";
-import { absenteeOf, endingOf, isUnlisted } from "./endings.ts";
+import { absenteeOf, endingOf, isWrittenOff, seenEndOf } from "./endings.ts";
+import type { Ending } from "./endings.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** The voters that are gone with their state, and that may have had the only copies of a commit. */
@@ -37,6 +38,8 @@ interface Absence {
   readonly isByOperator: boolean;
   /** The time after which the missing voters have certainly or presumably committed nothing. */
   readonly since: Instant;
+  /** Whether this node has seen all absent members end, so that it needs no list. */
+  readonly isSeen: boolean;
 }
 
 /**
@@ -56,9 +59,9 @@ export function explainAbsence(
   );
   const isPresent = ({ voterId }: ViewMember): boolean => voterIds.has(voterId);
   const isDismissed = (one: ViewMember): boolean =>
-    !isPresent(one) && endingOf(step, absenteeOf(one), "removed", answers) !== undefined;
+    !isPresent(one) && endingOf(step, absenteeOf(one), answers, "removed") !== undefined;
   const isRestarted = (one: ViewMember): boolean =>
-    !isPresent(one) && endingOf(step, absenteeOf(one), "restarted", answers) !== undefined;
+    !isPresent(one) && endingOf(step, absenteeOf(one), answers, "restarted") !== undefined;
   const mayBringUpdates = (one: ViewMember): boolean => {
     const hasDisk = ring.disk.keepsState && one.isVoter && one.process?.hasDisk === true;
     return hasDisk && !isPresent(one) && !isRestarted(one);
@@ -78,13 +81,14 @@ export function explainAbsence(
   const missing = areBack
     ? []
     : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
-  const endings = missing.flatMap(
-    (one) => endingOf(step, absenteeOf(one), "stopped", answers) ?? [],
-  );
+  const stopOf = (one: ViewMember): Ending | undefined =>
+    endingOf(step, absenteeOf(one), answers, "stopped");
+  const endings = missing.flatMap((one) => stopOf(one) ?? []);
   // A member whose `process` is unknown may have a disk.
   const isUnknown = remaining.flat().some(({ process }) => process === undefined);
   if (!areBack && (isUnknown || endings.length < missing.length)) return undefined;
-  const since = Math.max(ring.leaderlessSince, ...endings.map((one) => one.since));
+  const seen = seenEndOf(views.flat().flatMap((one) => (isPresent(one) ? [] : [stopOf(one)])));
+  const since = seen ?? Math.max(ring.leaderlessSince, ...endings.map((one) => one.since));
   const isLost = (one: ViewMember): boolean =>
     isRestarted(one) || isDismissed(one) || missing.includes(one);
   const intact = intactVoters(election, replicated);
@@ -98,6 +102,7 @@ export function explainAbsence(
     loss: names.length > 0 ? { cause, names } : undefined,
     isByOperator,
     since: since as Instant,
+    isSeen: seen !== undefined,
   };
 }
 
@@ -113,10 +118,17 @@ function intactVoters({ answers }: Election, { members }: ReplicatedState): Set<
 
 /** Whether the ring may still be running on a witness (a voter that an announcement has named). */
 function isAwaited(step: CandidateFacts, election: Election, name: string): boolean {
-  const { answers } = election;
-  if (answers.has(name) || step.cluster.is(name, "ended")) return false;
-  const processes = witnessProcesses(step, election, name);
-  return endingOf(step, { name, processes }, "stopped", answers) === undefined;
+  const isHere = election.answers.has(name) || step.cluster.is(name, "ended");
+  return !isHere && witnessEnding(step, election, name) === undefined;
+}
+
+export function witnessEnding(
+  step: CandidateFacts,
+  election: Election,
+  name: string,
+): Ending | undefined {
+  const witness = { name, processes: witnessProcesses(step, election, name) };
+  return endingOf(step, witness, election.answers);
 }
 
 /** Reports as lost the members whose disks this node waited for until an operator removed them. */
@@ -167,7 +179,7 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
     !election.answers.has(name) && !cluster.is(name, "ended");
   const failed = cluster
     .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
-    .filter((name) => !isUnlisted(step, election.answers, name));
+    .filter((name) => !isWrittenOff(step, election.answers, name));
   const unmet = cluster.instances.isExpected ? [] : cluster.unmetVoters(self);
   // A live member that has not answered counts as missing, because it may be partitioned and not
   // yet declared dead. The exception is a member that does not take part in agreement.

@@ -2,13 +2,7 @@ import { expect, test } from "vitest";
 import type { Address, InstanceListing, Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import {
-  bootstrapObstacle,
-  isDroppedByExactList,
-  isLongUnlisted,
-  recoveryObstacle,
-} from "./discovery-check.ts";
-import { isUnlisted } from "./endings.ts";
+import { bootstrapObstacle, isDroppedByExactList, recoveryObstacle } from "./discovery-check.ts";
 
 const ADDRESS_OF_C = "3" as Address;
 
@@ -56,34 +50,6 @@ test.for<RingCase>([
   expect(obstacles(step)).toEqual([undefined, undefined]);
 });
 
-test.for<RingCase>([
-  ["the list is too early", (step) => step.list("b", { askedAt: 20_099 as Instant })],
-  ["the list lacks this node", (step) => step.list("b", { hasSelf: false })],
-  ["it is listed again", (step) => step.list("bc")],
-  ["the policy is majority", ({ ring }) => (ring.dropsUnlisted = false)],
-])("a voter is given up 20 seconds after it left the list, unless %s", ([, arrange]) => {
-  const step = new LedRing();
-  const verdicts = () => [
-    isUnlisted(step, step.election({ b: {} }).answers, "c"),
-    isLongUnlisted(step, "c"),
-  ];
-  step.ring.dropsUnlisted = true;
-  step.list("bc");
-  for (const ms of [100, 20_100]) step.at(ms).list("b");
-  expect(verdicts()).toEqual([true, true]);
-  arrange(step);
-  expect(verdicts()).toEqual([false, false]);
-});
-
-test.for([5999, 6000])("an unlisted voter counts until its lease has ended: %i ms", (ms) => {
-  const step = new LedRing();
-  Object.assign(step.ring, { dropsUnlisted: true, leaderlessSince: 30_000 });
-  step.list("bc");
-  step.list("b");
-  step.at(30_000 + ms).list("b");
-  expect(isUnlisted(step, new Map(), "c")).toBe(ms === 6000);
-});
-
 test.for<[Partial<InstanceListing>, boolean]>([
   [{}, true],
   [{ isExact: false }, false],
@@ -108,7 +74,7 @@ test("a list without this node drops no instance, and a new order is no change",
 
 test.for<RingCase>([
   ["its member has left", (step) => (step.register("d"), step.down("d", "left"))],
-  ["a member list shows a leave", ({ cluster, now }) => cluster.onAddressLeft("4" as Address, now)],
+  ["a member list shows a leave", (step) => step.hearOf("d", "left")],
 ])(
   "a bootstrap does not wait for a listed address that refuses connections if %s",
   ([, arrange]) => {

@@ -6,16 +6,15 @@
  * that this node never saw. Discovery lists those members, so they must answer, and their later
  * state then wins the election.
  *
- * The check is only as complete as the list. `"listed-majority"` also assumes that an unlisted
- * instance stops acting, which is false if the instance still has a quorum on its side of a
- * partition.
+ * The check is only as complete as the list.
  * @see docs/protocols/recovery.md
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
 import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
-import { hasAnswerFromAddress, UNLISTED_MS } from "./endings.ts";
+import { UNLISTED_MS } from "../instance-list.ts";
+import { withoutCrashed } from "./endings.ts";
 
 /**
  * Returns the reason why the discovery check forbids this candidate to bootstrap the ring, if there
@@ -59,14 +58,15 @@ export function recoveryObstacle(
  * list, and waits for this node.
  */
 export function isDroppedByExactList(
-  step: CandidateFacts,
+  { cluster, now }: CandidateFacts,
   election: Election,
   name: string,
 ): boolean {
-  const { cluster, now } = step;
   const { isExact, hasSelf } = cluster.instances.latest ?? {};
   if (!isExact || !hasSelf || election.answers.has(name)) return false;
-  return cluster.isLostFromList(name, now) || hasAnswerFromAddress(step, election.answers, name);
+  const isAtAddress = (other: string): boolean =>
+    cluster.addressOf(other) === cluster.addressOf(name);
+  return cluster.isLostFromList(name, now) || election.answers.keys().some(isAtAddress);
 }
 
 /** Whether a bootstrap waits for members that the next exact list could drop. */
@@ -88,14 +88,6 @@ function unansweredInstances(
   // `"listed-majority"`, or if the last process at that address is known to have left or exited.
   for (const address of ring.dropsUnlisted ? refusing : cluster.vacatedAmong(refusing))
     waiting.delete(address);
-  return waiting.size > 0 ? { type: "unanswered", addresses: [...waiting] } : undefined;
-}
-
-/** Like `isUnlisted`, but for a leader, which has no election and tracks the leases itself. */
-export function isLongUnlisted({ ring, cluster }: CandidateFacts, name: string): boolean {
-  const { latest } = cluster.instances;
-  const address = cluster.addressOf(name);
-  if (!ring.dropsUnlisted || latest?.hasSelf !== true || address === undefined) return false;
-  const since = cluster.instances.unlistedSince(address);
-  return since !== undefined && latest.askedAt >= later(since, UNLISTED_MS);
+  const silent = withoutCrashed(step, [...waiting]);
+  return silent.length > 0 ? { type: "unanswered", addresses: silent } : undefined;
 }

@@ -6,13 +6,10 @@
  * @see docs/protocols/recovery.md#fates
  * @module
  */
-import { later, SECOND_MS } from "../../../../core/kernel/index.ts";
-import type { Instant } from "../../../../core/kernel/index.ts";
+import type { Address, Instant } from "../../../../core/kernel/index.ts";
+import { UNLISTED_MS } from "../instance-list.ts";
 import type { ViewMember } from "../replicated-state.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
-
-/** Under `"listed-majority"`, a member counts as stopped when it has been unlisted for this long. */
-export const UNLISTED_MS: number = 20 * SECOND_MS;
 
 export interface Absentee {
   readonly name: string;
@@ -25,40 +22,63 @@ type Answers = Election["answers"];
 type Test = (facts: CandidateFacts, member: Absentee, answers: Answers) => number | false;
 
 interface Row {
-  readonly fate: "dismissed" | "restarted" | "exited" | "unlisted";
+  readonly fate:
+    | "dismissed"
+    | "foreign"
+    | "restarted"
+    | "replaced"
+    | "exited"
+    | "crashed"
+    | "unlisted";
   /** A removed voter leaves the quorum, and the others stay in it without a vote. */
   readonly effect: "removed" | "restarted" | "stopped";
   readonly policy: "any" | "listed-majority";
   /** What shows that the member has admitted no others that this node has never seen. */
-  readonly proof?: "list";
+  readonly proof?: "list" | "lease";
   /** Returns the time after which the member has granted nothing, if it has this fate. */
   readonly test: Test;
 }
 
 export type Ending = Pick<Row, "fate" | "proof"> & { readonly since: Instant };
 
+const LISTED = "listed-majority";
+
 const TABLE: readonly Row[] = [
   { fate: "dismissed", effect: "removed", policy: "any", test: dismissed },
+  { fate: "foreign", effect: "removed", policy: LISTED, test: foreign },
+  { fate: "exited", effect: "stopped", policy: LISTED, proof: "lease", test: exited },
+  { fate: "crashed", effect: "stopped", policy: LISTED, proof: "lease", test: crashed },
   { fate: "restarted", effect: "restarted", policy: "any", test: restarted },
+  { fate: "replaced", effect: "restarted", policy: LISTED, test: replaced },
   { fate: "exited", effect: "stopped", policy: "any", proof: "list", test: exited },
-  { fate: "unlisted", effect: "stopped", policy: "listed-majority", proof: "list", test: unlisted },
+  { fate: "unlisted", effect: "stopped", policy: LISTED, proof: "list", test: unlisted },
 ];
 
-/** Returns the first fate of a member that has this effect, and that the ring's policy accepts. */
+/** Returns the first fate of a member that the ring's policy accepts, and that has this effect. */
 export function endingOf(
   facts: CandidateFacts,
   member: Absentee,
-  effect: Row["effect"],
   answers: Answers,
+  effect?: Row["effect"],
 ): Ending | undefined {
   const { ring, cluster } = facts;
   for (const { fate, policy, proof, test, ...row } of TABLE) {
-    if (row.effect !== effect || (policy !== "any" && !ring.dropsUnlisted)) continue;
+    if ((effect ?? row.effect) !== row.effect || (policy !== "any" && !ring.dropsUnlisted))
+      continue;
     if (proof === "list" && (!cluster.instances.isExpected || ring.rule === "none")) continue;
     const since = test(facts, member, answers);
-    if (since !== false) return { fate, since: since as Instant, ...(proof && { proof }) };
+    // A node without a replicated state has no lease, and applies the rules of a new ring instead.
+    if (since === false || (proof === "lease" && ring.replicated && since >= ring.leasedUntil))
+      continue;
+    return { fate, since: since as Instant, ...(proof && { proof }) };
   }
   return undefined;
+}
+
+/** Returns the time of the last of these endings, if this node has seen each of them happen. */
+export function seenEndOf(endings: readonly (Ending | undefined)[]): Instant | undefined {
+  const last = Math.max(...endings.map((one) => (one?.proof === "lease" ? one.since : Infinity)));
+  return Number.isFinite(last) ? (last as Instant) : undefined;
 }
 
 export function absenteeOf({ name, voterId, isVoter, process }: ViewMember): Absentee {
@@ -66,8 +86,20 @@ export function absenteeOf({ name, voterId, isVoter, process }: ViewMember): Abs
   return { name, voterId, processes: mayHaveDisk ? [] : [process.id] };
 }
 
-function dismissed({ cluster, now }: CandidateFacts, { name }: Absentee): number | false {
-  return cluster.is(name, "dismissed") && now;
+function dismissed({ cluster }: CandidateFacts, { name }: Absentee): number | false {
+  return cluster.is(name, "dismissed") && cluster.recordOf(name).since;
+}
+
+/**
+ * The member now has another cluster name. No member hears the new names of the last members that
+ * leave a cluster which is being divided, so those count too.
+ */
+function foreign({ ring, cluster }: CandidateFacts, { name }: Absentee): number | false {
+  const isForeign = (one: string): boolean =>
+    cluster.recordOf(one).why === "otherCluster" && !cluster.live.has(one);
+  const isDivided = (): boolean =>
+    ring.replicated?.members.some((one) => isForeign(one.name)) === true;
+  return (isForeign(name) || (cluster.is(name, "left") && isDivided())) && ring.leaderlessSince;
 }
 
 /** A process that is no longer starting has answered with the member's name, or from its disk. */
@@ -76,36 +108,63 @@ function restarted({ now }: CandidateFacts, member: Absentee, answers: Answers):
   return (isFromDisk || answers.get(member.name)?.isStarting === false) && now;
 }
 
+/** Such a process has answered from the member's address. */
+function replaced(
+  { cluster, self }: CandidateFacts,
+  member: Absentee,
+  answers: Answers,
+): number | false {
+  const { address, state } = cluster.recordOf(member.name);
+  if (address === undefined || member.processes.length === 0 || state === "live") return false;
+  if (address === cluster.address && answers.has(self)) return cluster.startedAt;
+  for (const [name, { isStarting }] of answers)
+    if (!isStarting && cluster.addressOf(name) === address) return cluster.recordOf(name).joinedAt;
+  return false;
+}
+
+/** A false verdict has a whole lease to be refuted, unless a successor confirms the crash. */
+function crashed(facts: CandidateFacts, member: Absentee, answers: Answers): number | false {
+  const { crash } = facts.cluster.recordOf(member.name);
+  if (crash === undefined || !member.processes.includes(crash.process)) return false;
+  const isSettled = facts.now >= settlesAt(facts, member.name);
+  return (isSettled || endingOf(facts, member, answers, "restarted") !== undefined) && crash.at;
+}
+
+/** Returns the time from which the crash of a member counts. */
+export function settlesAt({ ring, cluster, timing }: CandidateFacts, name: string): number {
+  return (cluster.recordOf(name).crash?.at ?? Infinity) + Math.max(ring.graceMs, timing.graceMs);
+}
+
+/** Whether the ring's policy rules out that a failed member bootstraps the ring elsewhere. */
+export function isWrittenOff(facts: CandidateFacts, answers: Answers, name: string): boolean {
+  const member = { name, processes: [facts.cluster.recordOf(name).crash?.process ?? ""] };
+  return endingOf(facts, member, answers) !== undefined;
+}
+
+/** Returns the addresses at which the ring's policy does not count the latest member as crashed. */
+export function withoutCrashed(facts: CandidateFacts, addresses: readonly Address[]): Address[] {
+  const { occupants } = facts.cluster;
+  const hasCrashed = (name = ""): boolean =>
+    facts.cluster.is(name, "crashed") && isWrittenOff(facts, new Map(), name);
+  return addresses.filter((address) => !hasCrashed(occupants.get(address)));
+}
+
 function exited({ cluster }: CandidateFacts, { processes }: Absentee): number | false {
   const since = Math.max(...processes.map((process) => cluster.exitedAt(process) ?? Infinity));
   return Number.isFinite(since) && since;
 }
 
-function unlisted(facts: CandidateFacts, member: Absentee, answers: Answers): number | false {
-  const isGone = member.processes.length > 0 && isUnlisted(facts, answers, member.name);
-  return isGone && facts.ring.leaderlessSince;
-}
-
-/**
- * The list must include this node, and must be requested after the member has been unlisted for
- * `UNLISTED_MS` and after its leases ended.
- */
-export function isUnlisted(step: CandidateFacts, answers: Answers, name: string): boolean {
-  const { ring, cluster, timing } = step;
+/** A list that names this node must lack the member for `UNLISTED_MS`, and after its leases. */
+function unlisted({ ring, cluster, timing }: CandidateFacts, member: Absentee): number | false {
   const { instances } = cluster;
-  if (!ring.dropsUnlisted || instances.latest?.hasSelf !== true) return false;
-  const address = cluster.addressOf(name);
-  if (address && instances.has(address) && !hasAnswerFromAddress(step, answers, name)) return false;
-  const since = (address && instances.unlistedSince(address)) ?? ring.leaderlessSince;
-  const leasesEndAt = later(ring.leaderlessSince, timing.graceMs);
-  return instances.latest.askedAt >= Math.max(later(since as Instant, UNLISTED_MS), leasesEndAt);
-}
-
-export function hasAnswerFromAddress(
-  { cluster }: CandidateFacts,
-  answers: Answers,
-  name: string,
-): boolean {
-  const address = cluster.addressOf(name);
-  return answers.keys().some((other) => cluster.addressOf(other) === address);
+  const { address, joinedAt } = cluster.recordOf(member.name);
+  if (member.processes.length === 0 || instances.latest?.hasSelf !== true) return false;
+  if (address !== undefined && instances.has(address)) return false;
+  const droppedAt =
+    (address && instances.unlistedSince(address)) ?? Math.max(ring.leaderlessSince, joinedAt);
+  const dueAt = Math.max(
+    (droppedAt as number) + UNLISTED_MS,
+    ring.leaderlessSince + timing.graceMs,
+  );
+  return instances.latest.askedAt >= dueAt && ring.leaderlessSince;
 }

@@ -39,7 +39,7 @@ export function forgetSighting(state: RecoveryFindings): void {
 }
 
 /**
- * Reports a loss of state if this node saw an earlier, leaderless ring whose last member crashed
+ * Reports a loss of state if this node saw an earlier, leaderless ring whose last member has gone
  * before this node could be admitted.
  */
 export function reportLostPredecessor(
@@ -49,6 +49,8 @@ export function reportLostPredecessor(
   const { sighted, rule } = ring;
   forgetSighting(ring);
   if (sighted === undefined || sighted.historyId === historyId || !isLeased(rule)) return;
-  if (cluster.is(sighted.name, "gone") && !cluster.is(sighted.name, "ended"))
+  // A member that leaves a halted ring cannot end that ring, so only a disk passes its state on.
+  const isKept = ring.memory.ended.historyId === sighted.historyId || ring.disk.isUsed;
+  if (cluster.is(sighted.name, "gone") && !(isKept && cluster.is(sighted.name, "ended")))
     notify({ type: "ringMemoryLost", cause: "restarted", names: [sighted.name] });
 }

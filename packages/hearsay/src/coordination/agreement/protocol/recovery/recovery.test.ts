@@ -33,6 +33,7 @@ interface Situation {
   /** Members that count as alive although they have not answered. */
   readonly silent?: readonly string[];
   readonly exited?: readonly string[];
+  readonly crashed?: readonly string[];
   readonly removed?: readonly string[];
   /** When the wait for the calls of running members began. */
   readonly waitsSince?: Instant;
@@ -62,6 +63,8 @@ function replicatedStateOf(hasDisk: boolean): ReplicatedState {
   return { ...emptyReplicatedState(), position: POSITION, members };
 }
 
+const LEASED = { dropsUnlisted: true, leasedUntil: (EXIT + 1) as Instant };
+const DOUBT = { cause: "unlisted", names: ["c"], from: START } as const;
 const NEW = { replicated: undefined };
 const RESTARTED = { replicated: replicatedStateOf(true), run: 21 };
 /** `a` runs on the disk of `c`. */
@@ -137,6 +140,11 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "not unanimous": [{ ring: ENDED, answers: { b: {} }, election: { pending: new Set(["c"]) } }],
   "no policy": [{ ring: { rule: "all" } }],
   "not all asked": [{ exited: ["b", "c"], election: { isWide: false } }],
+  doubt: [{ ring: { doubt: DOUBT }, answers: { b: {} } }],
+  "no doubt": [{ ring: { doubt: DOUBT }, answers: { c: {} } }],
+  "doubt ends": [
+    { ring: { doubt: DOUBT, dropsUnlisted: true }, answers: { b: {} }, loss: "unlisted" },
+  ],
   "outdated copies": [
     { ring: NEW, answers: { b: OUTDATED }, exited: ["c"] },
     { ring: ENDED, answers: { b: { copy: OUTDATED.copy } } },
@@ -159,7 +167,12 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   ],
   "successor missing": [{ answers: { b: { rule: "", witnesses: ["d"] } }, exited: ["c"] }],
   operator: [{ removed: ["b", "c"], loss: "dismissed" }],
+  "voters crashed": [
+    { ring: LEASED, crashed: ["b", "c"], loss: "restarted" },
+    { ring: LEASED, crashed: ["b"], exited: ["c"], loss: "restarted" },
+  ],
   "voters lost": [
+    { ring: { ...LEASED, leasedUntil: EXIT }, exited: ["b", "c"], loss: "restarted" },
     { exited: ["b", "c"], loss: "restarted" },
     { answers: AMNESIACS, loss: "restarted" },
     { ring: { dropsUnlisted: true }, loss: "unlisted" },
@@ -167,6 +180,7 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "voter missing": [
     {},
     { exited: ["b"] },
+    { ring: { ...LEASED, dropsUnlisted: false }, crashed: ["b", "c"] },
     { answers: { b: AMNESIACS.b } },
     { ring: { rule: "none" }, exited: ["b", "c"] },
     { ring: { replicated: replicatedStateOf(true), dropsUnlisted: true }, exited: ["b", "c"] },
@@ -197,6 +211,7 @@ function clusterOf({
   list,
   silent = [],
   exited = [],
+  crashed = [],
   removed = [],
   waitsSince,
   older = "",
@@ -217,6 +232,7 @@ function clusterOf({
     for (const name of older) cluster.seeds.onMemberInWait(name, 4000);
   }
   for (const name of exited) cluster.onExit(name, name, EXIT);
+  for (const name of crashed) cluster.onCrash(name, name, EXIT);
   for (const name of removed) cluster.dismiss(name, EXIT);
   return cluster;
 }
@@ -288,6 +304,7 @@ function decide(situation: Situation): { row: string; result: string; loss: stri
 
 const SPECIFICATION = new URL("../../../../../../../docs/protocols/recovery.md", import.meta.url);
 const TABLE = readFileSync(SPECIFICATION, "utf8")
+  .split("## The decision")[1]!
   .split("\n")
   .filter((line) => line.startsWith("|"))
   .slice(2)
@@ -321,11 +338,12 @@ describe.each(TABLE)("the row $row", ({ row, discoveryCheck, result }) => {
 });
 
 test("a halt is blamed on the disk only if a write is slow", () => {
-  const [{ ring, cluster }] = electionOf({});
+  const [facts] = electionOf({});
+  const { ring } = facts;
   ring.disk.asked++;
   ring.disk.askedAt = START;
-  expect(haltOf(ring, cluster, "a", START).missing).toEqual(["b", "c"]);
-  expect(haltOf(ring, cluster, "a", NOW).words).toContain("waits for its disk");
+  expect(haltOf({ ...facts, now: START }).missing).toEqual(["b", "c"]);
+  expect(haltOf(facts).words).toContain("waits for its disk");
 });
 
 test("a candidate asks the whole cluster if voters have restarted, but not if they follow another leader", () => {

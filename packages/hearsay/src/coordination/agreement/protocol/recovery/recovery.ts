@@ -22,16 +22,18 @@ import {
   missingSuccessors,
   missingWitnesses,
   otherSide,
+  witnessEnding,
 } from "./absence.ts";
 import type { MemoryLoss } from "./absence.ts";
 import { currentCopy } from "./current-copy.ts";
+import { isWrittenOff, seenEndOf } from "./endings.ts";
 import type { ElectionFindings } from "./findings.ts";
 import { isOnlyRestored } from "./kept-states.ts";
 import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { isOnlyDormant } from "./dormant-peers.ts";
 import { isTooEarly, lostSeedObstacle, missingCallers, seedObstacle } from "./seed-check.ts";
-import { lastKeepers, namedWitnesses, witnessesAfter, witnessProcesses } from "./witnesses.ts";
+import { lastKeepers, namedWitnesses, witnessesAfter } from "./witnesses.ts";
 
 export type ElectionResult = {
   /**
@@ -39,6 +41,8 @@ export type ElectionResult = {
    * the rows of its snapshot.
    */
   readonly predecessor?: StoredCopy | undefined;
+  /** The time after which the lost voters have granted nothing, if it is earlier than the vote. */
+  readonly endedAt?: Instant | undefined;
 } & (
   | { readonly type: "elected" }
   | { readonly type: "resumed" }
@@ -54,6 +58,9 @@ type Row =
   | "not unanimous"
   | "no policy"
   | "not all asked"
+  | "doubt"
+  | "no doubt"
+  | "doubt ends"
   | "outdated copies"
   | "continued elsewhere"
   | "resumption"
@@ -61,6 +68,7 @@ type Row =
   | "successor missing"
   | "voter missing"
   | "operator"
+  | "voters crashed"
   | "voters lost"
   | "new without policy"
   | "witness missing"
@@ -86,17 +94,19 @@ export function decideRecovery(
   votes: VoteCount,
 ): RecoveryDecision {
   const { ring } = facts;
-  const { replicated, rule } = ring;
+  const { replicated, rule, doubt } = ring;
+  const isInDoubt = doubt !== undefined && facts.now >= doubt.from;
   if (replicated !== undefined && votes.hasQuorum) {
     if (laterStateHolder(ring) !== undefined) return { row: "later state" };
     // After the end of a ring, other members may have bootstrapped a new ring.
     const hasEnded =
       replicated.members.length === 0 && isOnlyRestored(ring) && ring.reported.isEligible;
-    if (!hasEnded) return continuation(facts, election, replicated, votes);
+    if (!hasEnded && !isInDoubt) return continuation(facts, election, replicated, votes);
   }
   if (!votes.isUnanimous) return { row: "not unanimous" };
   if (replicated !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
   if (!election.isWide) return { row: "not all asked" };
+  if (isInDoubt && votes.hasQuorum) return afterDoubt(facts, election, doubt.names);
   const answers = [...election.answers.values()];
   const states = answers
     .flatMap(({ offline }) => (offline?.rule === String(rule) ? offline : []))
@@ -110,6 +120,21 @@ export function decideRecovery(
   if (awaited.length > 0) return wait("outdated copies", awaited);
   const decision = restart(facts, election, votes, lostSuccessors(election, successors));
   return decision.result ? { ...decision, result: { ...decision.result, predecessor } } : decision;
+}
+
+/** The doubted members may have continued the ring, so each must answer or be written off. */
+function afterDoubt(
+  facts: CandidateFacts,
+  { answers }: Election,
+  doubted: readonly string[],
+): RecoveryDecision {
+  const names = doubted.filter((name) => !answers.has(name));
+  const awaited = names.filter(
+    (name) => !facts.cluster.is(name, "stopped") && !isWrittenOff(facts, answers, name),
+  );
+  if (awaited.length > 0) return wait("doubt", awaited);
+  if (names.length === 0) return proceed("no doubt", ELECTED);
+  return proceed("doubt ends", { type: "recovered", loss: { cause: "unlisted", names } });
 }
 
 /** @param lost the members whose disks have later states, but will not return */
@@ -199,6 +224,7 @@ function recovery(
   if (absence === undefined) return wait("voter missing");
   const result = { type: "recovered", loss: absence.loss ?? lost } as const;
   if (absence.isByOperator) return proceed("operator", result);
+  if (absence.isSeen) return proceed("voters crashed", { ...result, endedAt: absence.since });
   return afterFreshCheck(facts, election, absence.since, "voters lost", result);
 }
 
@@ -238,11 +264,11 @@ function bootstrap(
     return proceed("new ring", { type, loss }, obstacle);
   }
   // All voters of the ring are gone, but they may have admitted other members first.
-  const processes = names.flatMap((name) => witnessProcesses(facts, election, name));
-  const exits = processes.map((process) => cluster.exitedAt(process));
-  const since = Math.max(...exits.map((at) => at ?? ring.leaderlessSince)) as Instant;
-  const cause = exits.includes(undefined) ? "unlisted" : "restarted";
-  return afterFreshCheck(facts, election, since, "ring lost", { type, loss: { cause, names } });
+  const endings = names.flatMap((name) => witnessEnding(facts, election, name) ?? []);
+  const since = Math.max(...endings.map((one) => one.since)) as Instant;
+  const cause = endings.some(({ fate }) => fate === "unlisted") ? "unlisted" : "restarted";
+  const result = { type, loss: { cause, names }, endedAt: seenEndOf(endings) } as const;
+  return afterFreshCheck(facts, election, since, "ring lost", result);
 }
 
 /**

@@ -108,7 +108,7 @@ test.for([5999, 6000])("only the first event starts the wait of 5 s: %i ms", (ms
   step.cluster.seeds.startWait(1000 as Instant);
   step.cluster.handle({ type: "peerUp", peer: 4 } as NodeSignal, "d", 3000 as Instant);
   const election = step.at(ms).election({ a: {} });
-  const { words } = haltOf(step.ring, step.cluster, "a", step.now);
+  const { words } = haltOf(step);
   expect(words.includes("first 5 s")).toBe(ms < 6000);
   expect(isTooEarly(step.at(7000), election), "the answers are too old").toBe(ms < 6000);
 });
@@ -178,7 +178,7 @@ test.for([
     const step = withSeeds(new LedRing().withoutState(), ...seeds).leaderless();
     const ring = { ...step.ring, committed: undefined };
     step.cluster.seeds.waitEndsAt = 0 as Instant;
-    expect(haltOf(ring, step.cluster, "a", step.now).words).toContain(words);
+    expect(haltOf({ ...step, ring }).words).toContain(words);
   },
 );
 
@@ -332,5 +332,5 @@ test("a member that does not vote calls the seeds if the voters are unreachable"
 test("a candidate waits for the lost seeds that an answer names", () => {
   const step = withSeeds(new LedRing().withoutState(), "2", "9");
   const obstacle = lostSeedObstacle(step, step.election({ a: {}, b: { lostSeeds: ["z"] } }));
-  expect(haltOf({ ...step.ring, obstacle }, step.cluster, "a", step.now).missing).toEqual(["z"]);
+  expect(haltOf({ ...step, ring: { ...step.ring, obstacle } }).missing).toEqual(["z"]);
 });

@@ -17,6 +17,7 @@ import type {
   RingFacts,
 } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
+import { isWrittenOff, withoutCrashed } from "./endings.ts";
 
 /**
  * The number of voters that call the seeds in addition to the leader. The number is fixed, so the
@@ -108,12 +109,9 @@ export function missingCallers(facts: CandidateFacts, election: Election): strin
  * Blocks a bootstrap if the silent seeds could be a majority that already runs the ring. The check
  * does not apply to a fixed quorum, which needs no majority.
  */
-export function seedObstacle(
-  { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
-  members: number,
-): ListObstacle | undefined {
-  if (typeof ring.rule === "number") return undefined;
-  const addresses = cluster.silentSeeds;
+export function seedObstacle(facts: CandidateFacts, members: number): ListObstacle | undefined {
+  if (typeof facts.ring.rule === "number") return undefined;
+  const addresses = withoutCrashed(facts, facts.cluster.silentSeeds);
   return addresses.length >= members ? { type: "silentSeeds", addresses } : undefined;
 }
 
@@ -142,7 +140,7 @@ export function lostSeedObstacle(
     : [];
   const unknown = unaskedSuspects(facts, election);
   const lost = [...new Set([...own, ...reported, ...majority, ...unknown])].filter(
-    (name) => !answers.has(name) && !cluster.is(name, "dismissed"),
+    (name) => !answers.has(name) && !isWrittenOff(facts, answers, name),
   );
   return lost.length > 0
     ? { type: "silentSeeds", addresses: cluster.silentSeeds, lost }

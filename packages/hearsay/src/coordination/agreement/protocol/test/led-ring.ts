@@ -4,11 +4,13 @@
  * runs 11, 12, 13, ... A heartbeat takes 500 ms, and the clock starts at 0.
  * @module
  */
-import { Deadlines, NEVER, Sfc32 } from "../../../../core/kernel/index.ts";
+import { Deadlines, NEVER, NO_PEER, Sfc32 } from "../../../../core/kernel/index.ts";
 import type {
+  Address,
   InstanceListing,
   Instant,
   NodeSignal,
+  PeerId,
   Peers,
   Rng,
 } from "../../../../core/kernel/index.ts";
@@ -224,6 +226,34 @@ export class LedRing implements RingStep {
 
   exit(name: string): void {
     this.cluster.onExit(name, name, this.now);
+  }
+
+  /** The member's watch was closed just now, and the member is declared dead. */
+  crash(name: string): void {
+    this.down(name);
+    this.cluster.onCrash(name, name, this.now);
+  }
+
+  /** A member list or a claim names a node that does not become a member. */
+  hearOf(name: string, why: "left" | "dead" | "otherCluster", at: string = name): void {
+    const address = String(idOf(at)) as Address;
+    this.cluster.onNonMember({ type: "nonMember", peer: NO_PEER, name, address, why });
+  }
+
+  /** A new member joins at the address of another member. */
+  replace(name: string, successor: string): void {
+    this.cluster.onUp(
+      successor,
+      idOf(successor) as PeerId,
+      String(idOf(name)) as Address,
+      this.now,
+    );
+  }
+
+  /** Gives the ring the default policy. */
+  listedMajority(): this {
+    Object.assign(this.ring, { dropsUnlisted: true, leasedUntil: this.ring.leaseUntil });
+    return this;
   }
 
   /** Discovery lists this node and these members, whose addresses are their voter ids. */

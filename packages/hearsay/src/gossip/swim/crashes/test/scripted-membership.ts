@@ -130,9 +130,9 @@ export class ScriptedMembership extends Scripted<Membership, MemberEvent> {
     });
   }
 
-  verdict(node: string, witnesses: string[], incarnation = 1, rttMs = 0): this {
+  verdict(node: string, witnesses: string[], incarnation = 1, rttMs = 0, process = ""): this {
     const verdict = { node, incarnation: incarnation as Incarnation, witnesses, rttMs };
-    return this.receive(witnesses[0] || "a", { type: "verdict", ...verdict });
+    return this.receive(witnesses[0] || "a", { type: "verdict", process, ...verdict });
   }
 
   /** The receivers of one type of message since the log was last cleared, without repetitions. */
