@@ -218,6 +218,14 @@ export class Census implements RingConditions {
     const seeds = seedMachines(service);
     const silent = silences.filter((it) => overlaps(it, atMs) && seeds.includes(it.machines[0]!));
     const running = instances.filter((it) => it.runs(atMs));
+    // An explicit quorum does not take a refusal for absence, so a lone instance waits for a seed.
+    const isExplicit = !["default", "listed-majority", "all"].includes(this.#rule);
+    const isLone = (one: Instance): boolean =>
+      seeds.some((seed) => seed !== one.machine) &&
+      instances.every(
+        (it) => it === one || atMs < it.startMs || it.endMs < one.startMs + NEW_RING_MS,
+      );
+    if ((isExplicit || this.#hasPreviousRelease) && running.every(isLone)) return true;
     return (isCleaned ? 0 : service.retired) + silent.length >= running.length;
   }
 

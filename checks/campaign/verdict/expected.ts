@@ -6,7 +6,7 @@
  * to `plans/fixed/`.
  * @module
  */
-import { hasDatabase, isStatic, ruleOf } from "../plan/plan.ts";
+import { hasDatabase, ruleOf } from "../plan/plan.ts";
 import type { Service } from "../plan/plan.ts";
 import type { Call } from "../run/history.ts";
 import type { Run } from "../run/run.ts";
@@ -17,7 +17,6 @@ interface Expected {
   applies(violation: Violation, run: Run): boolean;
 }
 
-const RING_PROGRESS = /^(?:job has a runner|keys have owners|calls settle|calls succeed)$/u;
 const FIRST_COPY = /(?:complete copy|counters are exact)$/u;
 const LOST_DATA = /(?:kept writes|complete copy|counters are exact)$/u;
 
@@ -49,15 +48,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
     applies: ({ text, atMs, by }, { history: { service, instances } }) =>
       service.kind === "gossip" &&
       /no peer has confirmed the messages|^room\d\.close\(\)/u.test(text) &&
-      instances.every((it) => it === by || !it.runs(atMs)),
-  },
-
-  "a majority waits for a listed instance that closed before it joined": {
-    checkers: RING_PROGRESS,
-    applies: ({ atMs, by }, { history: { service, instances } }) =>
-      isStatic(service) &&
-      ruleOf(service) === "majority" &&
-      by?.reports.some((it) => it.message.includes("has not joined its cluster yet")) === true &&
       instances.every((it) => it === by || !it.runs(atMs)),
   },
 

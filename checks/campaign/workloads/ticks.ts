@@ -46,7 +46,9 @@ export const ticks: MakeWorkload = (history, given) => {
         const { call, settled } = app.begin(`once(${tick})`, () => ring.once(`t${tick}`), terms);
         asked.getOrInsert(tick, []).push(call);
         await settled;
-        if (call.result) census.service.push({ fromMs: call.calledMs, toMs: call.calledMs });
+        // A tick that runs late does not show that the ring worked when the tick was due.
+        const isPrompt = call.result === true && call.settledMs < call.calledMs + TICK_MS;
+        if (isPrompt) census.service.push({ fromMs: call.calledMs, toMs: call.calledMs });
       };
       const schedule = (tick: number): void => {
         const lateMs = 300 * app.platform.random();

@@ -467,17 +467,18 @@ export class Group {
   /**
    * Opens the ring unless that could cause a split brain. A node that reaches no seed may be
    * partitioned, and must not act alone. Opening is still safe with an arbiter, with a list of all
-   * instances, or with a saved state that needs other voters. A ring that is not strict opens too,
-   * so that the first instance of a cluster runs its jobs; silent seeds still block its bootstrap.
+   * instances, or with a saved state that needs other voters. The default policy opens too, so that
+   * the first instance serves jobs and sessions; silent seeds still block its bootstrap.
    */
   #openIfSafe(saved: Uint8Array | undefined): void {
     const { host, readiness } = this.#groups;
-    const { rule, isStrict } = this.options;
+    const { rule, isStrict, policy } = this.options;
     if (host.running === undefined) return;
     const { agreement, membership } = host.running;
     const isSafe =
       readiness.by !== "alone" ||
       !isStrict ||
+      policy === "listed-majority" ||
       rule === "arbiter" ||
       agreement.cluster.instances.isExpected ||
       (saved !== undefined && needsOtherVoters(membership.local.name, this.name, rule, saved));

@@ -23,7 +23,15 @@ const POSITION = new LedRing().replicated.position;
 /** The protocol of node a, with the members b and c. It has started 20 seconds ago. */
 class Harness extends Scripted<AgreementProtocol, AgreementEvent, number> {
   constructor() {
-    super(() => new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 }));
+    super(
+      () =>
+        new AgreementProtocol({
+          name: "a",
+          address: "1" as Address,
+          peers: PEERS,
+          probeIntervalMs: 1000,
+        }),
+    );
     this.at(20_000).up(B, C);
   }
 
@@ -396,7 +404,7 @@ test("an announcement invites a standby only if its leader wants voters", () => 
 /** Node a has the address 1, and has just met its first member. */
 function withSeeds(...addresses: string[]): Harness {
   const node = new Harness();
-  node.command({ type: "seeds", self: "1" as Address, addresses: addresses as Address[] });
+  node.command({ type: "seeds", addresses: addresses as Address[] });
   node.up(B);
   return node;
 }

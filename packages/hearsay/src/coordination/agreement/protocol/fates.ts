@@ -123,19 +123,12 @@ export class Fates {
     if (this.recordOf(name).state === "silent") this.onSuspected(name, now);
     this.live.set(name, peer);
     this.#enter(name, "live", now);
-    this.#update(name, {
-      address,
-      joinedAt: now,
-      isExited: false,
-      crash: undefined,
-      why: undefined,
-    });
+    this.#update(name, { address, joinedAt: now, isExited: false, why: undefined });
   }
 
   onDown(name: string, hasLeft: boolean, now: Instant): void {
     const isDismissed = now - (this.recordOf(name).dismissedAt ?? -Infinity) < REFUTATION_MS;
     this.live.delete(name);
-    this.#update(name, { crash: undefined });
     this.#enter(name, isDismissed ? "dismissed" : hasLeft ? "left" : "silent", now);
   }
 
@@ -182,7 +175,13 @@ export class Fates {
   }
 
   #enter(name: string, state: MemberRecord["state"], since: Instant): void {
-    this.#update(name, { state, since, dismissedAt: undefined, isRefusing: false });
+    this.#update(name, {
+      state,
+      since,
+      dismissedAt: undefined,
+      isRefusing: false,
+      crash: undefined,
+    });
   }
 
   #update(name: string, change: Partial<MemberRecord>): void {

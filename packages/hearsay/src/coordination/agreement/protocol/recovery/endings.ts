@@ -7,6 +7,7 @@
  * @module
  */
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
+import type { Fate } from "../fates.ts";
 import { UNLISTED_MS } from "../instance-list.ts";
 import type { ViewMember } from "../replicated-state.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
@@ -22,14 +23,7 @@ type Answers = Election["answers"];
 type Test = (facts: CandidateFacts, member: Absentee, answers: Answers) => number | false;
 
 interface Row {
-  readonly fate:
-    | "dismissed"
-    | "foreign"
-    | "restarted"
-    | "replaced"
-    | "exited"
-    | "crashed"
-    | "unlisted";
+  readonly fate: Fate | "foreign" | "restarted" | "replaced" | "unlisted";
   /** A removed voter leaves the quorum, and the others stay in it without a vote. */
   readonly effect: "removed" | "restarted" | "stopped";
   readonly policy: "any" | "listed-majority";
