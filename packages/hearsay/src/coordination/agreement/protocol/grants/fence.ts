@@ -5,7 +5,7 @@
  * Invariant: while a silent member may take this node for unlisted, replaced or crashed, the leader
  * commits nothing, renews no lease, and answers no read. A later list does not show that the member
  * has not continued meanwhile, so a fence that lasts becomes a *doubt*, which only an election ends.
- * @see docs/protocols/recovery.md#the-fence
+ * @see docs/protocols/agreement.md#the-fence
  * @module
  */
 import { isAnswering } from "../consensus/follower-quorums.ts";
