@@ -61,7 +61,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     right: "resumed !== undefined && !others.some(isHeard)",
     wrong: "false",
     scope: { ...DEFAULT, faults: [["mislead a"], ["thaw"]] },
-    breaks: "one holder of a grant",
+    breaks: "one owner of a key",
   },
   {
     name: "a node that has lost its address uses its tie-break",
@@ -85,7 +85,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     right: "facts.now >= doubt.from",
     wrong: "false",
     scope: { ...DEFAULT, hasDiscovery: true, faultyMs: 32_000, faults: [["drop a"], ["relist"]] },
-    breaks: "one holder of a grant",
+    breaks: "one owner of a key",
   },
   {
     name: "the prior view needs no quorum",
