@@ -147,9 +147,9 @@ export class Group {
     let used = 0;
     // Expired ticks are not counted. An idle ring keeps them, but removes them as soon as it needs
     // the capacity.
-    for (const { isTaken, grantedAtMs = wallMs, ttlMs } of state.replicated?.grants.values() ??
-      []) {
-      if (!isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;
+    for (const grant of state.replicated?.grants.values() ?? []) {
+      const { grantedAtMs = wallMs, ttlMs } = grant;
+      if (!grant.isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;
     }
     return [
       { kind: "ticks", name, used, limit: MAX_TICKS },

@@ -2,8 +2,8 @@
  * A small service whose instances run one job, and ask for one tick each second. A run fails if the
  * job has two runners, or if a tick runs twice.
  */
+import assert from "node:assert/strict";
 import { once } from "node:events";
-import { expect } from "vitest";
 import { VirtualCluster } from "../../../../../../simulator/src/programs/virtual-cluster.ts";
 import type { Discovery, HearsayError } from "../../../../core/kernel/index.ts";
 import type { HearsayNode } from "../../../../node/node.ts";
@@ -62,7 +62,7 @@ export class Service {
       await cluster.sleep(12_370);
       await play(service);
     });
-    expect([...service.#violations]).toEqual([]);
+    assert.deepEqual([...service.#violations], []);
     cluster.calm();
     for (const node of cluster.nodes) await cluster.kill(node);
     await cluster.close();
