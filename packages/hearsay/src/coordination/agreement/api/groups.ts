@@ -494,7 +494,7 @@ function memoryLost({
   const some = former ?? (listed(names) || "its previous leader");
   const detail = {
     restarted: `continues without the state of ${some}, which exited or closed it`,
-    dismissed: `continues without ${some}, which forceLeave has removed`,
+    dismissed: `continues without ${some}, which forceLeave has removed or which now belongs to another cluster`,
     unlisted: `continues without ${some}, which discovery no longer lists`,
     foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
     recoveredApart: `was recovered without this node, and both sides have acted since then. The ring of ${some} continues, and a key that both sides have updated keeps only one of the values`,

@@ -161,7 +161,9 @@ export class Fates {
   }
 
   /** Another cluster may have a member of the same name, but not at the same address. */
-  onNonMember({ name, address, why }: NonMember): void {
+  onNonMember({ address, why, ...signal }: NonMember): void {
+    const name = signal.name || this.occupants.get(address);
+    if (name === undefined) return;
     const { state, address: known } = this.recordOf(name);
     if (state === "unknown") this.#update(name, { address, why });
     else if (why === "otherCluster" && (state === "left" || known === address))

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
+import { Service } from "./test/service.ts";
 
 const SIDES = { dev: ["dev0", "dev1", "dev2"], test: ["test0", "test1", "test2", "test3"] };
 const sideOf = (name: string) => name.slice(0, -1) as keyof typeof SIDES;
@@ -37,4 +38,14 @@ test.for([
     { within: "10m" },
   );
   await cluster.close();
+});
+
+test("a forgotten voter counts as removed when another cluster has its address", async () => {
+  await Service.run({ finding: "seeds", size: 2, cluster: "one" }, async (service) => {
+    await service.loseHost(0);
+    await service.watch(60);
+    await service.start(0, { isIdle: true, cluster: "two" });
+    expect((await service.watch(30)).idleS).toBeLessThan(15);
+    expect(service.messagesOf("ERR_MEMORY_LOST")[0]).toContain("another cluster");
+  });
 });

@@ -1,5 +1,6 @@
 /** With default options and generated names, one to three instances fail over without an operator. */
 import { describe, expect, test } from "vitest";
+import { around } from "../../../../../simulator/src/index.ts";
 import { addressOf, Service } from "./test/service.ts";
 import type { Finding } from "./test/service.ts";
 
@@ -86,6 +87,33 @@ test("a reported exit moves the job at once, without a list", async () => {
     expect((await service.watch(10)).idleS).toBeLessThanOrEqual(0.5);
   });
 });
+
+test("a crash is noticed two seconds after an outage of datagrams", async () => {
+  await Service.run({ finding: "seeds", size: 2 }, async (service) => {
+    const { cluster } = service;
+    cluster.links.block("udp", around(service.names[1]!));
+    await service.watch(3);
+    cluster.links.unblock();
+    await service.watch(2);
+    await service.kill(0);
+    expect((await service.watch(20)).idleS).toBeLessThanOrEqual(6.5);
+  });
+});
+
+test.for([10_000, 10_300, 11_300])(
+  "a survivor that is busy from %i ms before a crash continues afterwards",
+  async (ms) => {
+    await Service.run({ finding: "seeds", size: 2 }, async (service) => {
+      service.cluster.stall(service.names[1]!, "1s", "2s");
+      await service.cluster.sleep(ms);
+      await service.vanish(0);
+      await service.watch(40);
+      service.cluster.calm();
+      await service.watch(20);
+      expect([...service.runners]).toEqual([service.names[1]]);
+    });
+  },
+);
 
 test.for([0, 2, -2])(
   "with a skew of %i s, the ticks that fall due after a crash run late",
@@ -243,6 +271,56 @@ describe("with a provider that drops unreachable instances", () => {
         expect([...service.runners], "also once it is listed again").toEqual(
           service.names.slice(-1),
         );
+      });
+    },
+  );
+
+  test("a lone instance stops when the list names only a replacement that it cannot reach", async () => {
+    await Service.run({ finding: "DNS", size: 1 }, async (service) => {
+      const { cluster, names, runners } = service;
+      cluster.links.isolate([names[0]!]);
+      service.drop(0, 0);
+      expect((await service.watch(30)).idleS).toBe(0);
+      const replacement = await service.start(9, { isIdle: true });
+      await service.watch(15);
+      service.work(replacement);
+      await service.watch(10);
+      service.drop(0, Infinity);
+      await service.watch(30);
+      expect([...runners]).toEqual([replacement.name]);
+      cluster.repair();
+      await service.watch(30);
+      expect(runners.size).toBe(1);
+    });
+  });
+
+  test("a dropped instance repeats no tick of a side that has restarted since", async () => {
+    await Service.run({ finding: "DNS", size: 2, keepsNames: true }, async (service) => {
+      service.cluster.links.isolate([service.names[0]!]);
+      service.drop(0, 0);
+      await service.watch(60);
+      await service.kill(1);
+      service.drop(0, Infinity);
+      await Promise.all([service.start(1), service.watch(2)]);
+      service.cluster.repair();
+      await service.watch(30);
+      expect(service.runners.size).toBe(1);
+      expect(service.messagesOf("ERR_MEMORY_LOST").at(-1)).toContain(service.names[1]);
+    });
+  });
+
+  test.for([50, 61, 72, 76])(
+    "a member that answers one join after %i s of refusals still counts as listed",
+    async (seconds) => {
+      await Service.run({ finding: "DNS", size: 2 }, async (service) => {
+        const { cluster, names } = service;
+        cluster.links.reject("reset", around(names[1]!));
+        await service.watch(seconds);
+        cluster.links.unblock();
+        await service.watch(1);
+        cluster.partition([names[0]!], [names[1]!]);
+        await service.watch(45);
+        expect([...service.runners]).toEqual([names[0]]);
       });
     },
   );

@@ -133,6 +133,7 @@ interface ClaimsInit extends Admission {
    * `isRestart` means that the claim of a new process has replaced that of a live member.
    */
   readonly changed?: (member: Member, isRestart?: boolean) => void;
+  readonly suspected?: (member: Member) => void;
 }
 
 /** memberlist retransmits a claim 12 times among 100 to 999 members: four rounds of three. */
@@ -177,12 +178,13 @@ export class Claims implements SuspicionEffects {
   readonly #symptoms: Symptoms | undefined;
   readonly #sharesCalls: boolean;
   readonly #changed: ClaimsInit["changed"];
+  readonly #suspected: ClaimsInit["suspected"];
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
   constructor(
     config: MembershipConfig,
-    { peers, admit, admitMerge, allows, cluster, knowsCrashes, changed }: ClaimsInit,
+    { peers, admit, admitMerge, allows, cluster, knowsCrashes, changed, suspected }: ClaimsInit,
     call: CurrentCall,
     table: MemberTable,
     local: LocalMember,
@@ -204,6 +206,7 @@ export class Claims implements SuspicionEffects {
     this.suspicions = new Suspicions(config);
     this.#sharesCalls = knowsCrashes === true;
     this.#changed = changed;
+    this.#suspected = suspected;
     this.takeovers = new Takeovers(config, pinger.inquiries, (takeover, isAnswered) => {
       this.#handleVerified(takeover, isAnswered);
     });
@@ -477,8 +480,10 @@ export class Claims implements SuspicionEffects {
    * Suspects a member that has restarted with another cluster name. The member still answers pings,
    * which carry no cluster name, but it cannot refute the suspicion.
    */
-  handleOtherCluster(member: Member): void {
-    this.#signalNonMember(member.name, member.address, "otherCluster");
+  handleOtherCluster(address: Address): void {
+    const member = this.#table.at(address);
+    this.#signalNonMember(member?.name ?? "", address, "otherCluster");
+    if (member === undefined) return;
     const claim = this.#local.suspicionOf(member.name, member.incarnation);
     if (this.#memberToSuspect(claim) !== member) return;
     this.#suspect(member, claim, { type: "otherCluster" });
@@ -820,6 +825,7 @@ export class Claims implements SuspicionEffects {
     this.suspicions.start(member, claim.from, liveCount, now, isCaller);
     this.#spread(claim);
     this.#signal("peerSuspected", member);
+    this.#suspected?.(member);
     this.#emit("suspect", member, reason);
   }
 

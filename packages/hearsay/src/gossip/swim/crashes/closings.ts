@@ -9,13 +9,13 @@
  * @see docs/protocols/crashes.md#closings
  * @module
  */
-import { later, LazyMap } from "../../../core/kernel/index.ts";
+import { later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { Member } from "../members/member.ts";
 import { haveDifferentProcesses } from "../tags.ts";
 import type { CrashContext } from "./context.ts";
 
-/** A death that comes more probe intervals than this after a FIN has another cause. */
+/** A suspicion that begins more probe intervals than this after a FIN has another cause. */
 const CLOSING_INTERVALS = 15;
 
 interface Closing {
@@ -26,6 +26,8 @@ interface Closing {
   readonly at: Instant;
   /** Until this time, pings may arrive that the process has sent before the FIN. */
   readonly quietAt: Instant;
+  /** A closing lasts for the whole suspicion, which a busy node prolongs. */
+  endsAt: Instant;
 }
 
 export class Closings {
@@ -47,7 +49,14 @@ export class Closings {
     for (const other of this.open.keys()) if (!this.#current(other)) this.open.delete(other);
     if (process === "" || process === this.processOf(name)) return;
     const quietAt = later(now, this.#context.patienceMs(rttMs) / 2);
-    this.open.set(name, { member, process, meta, at: now, quietAt });
+    const endsAt = later(now, this.#lifeMs);
+    this.open.set(name, { member, process, meta, at: now, quietAt, endsAt });
+    if (member.state === "suspect") this.handleSuspected(member);
+  }
+
+  handleSuspected({ name }: Member): void {
+    const closing = this.#current(name);
+    if (closing !== undefined) closing.endsAt = NEVER;
   }
 
   /** Called when something has answered at the member's address. */
@@ -67,13 +76,16 @@ export class Closings {
     if (closing === undefined) return;
     if (state === "dead" || haveDifferentProcesses(closing.meta, meta)) this.#signal(closing);
     if (state !== "dead") this.open.delete(name);
+    else closing.endsAt = later(this.#context.call.now, this.#lifeMs);
   }
 
   #current(name: string): Closing | undefined {
-    const { call, config } = this.#context;
     const closing = this.open.get(name);
-    const ageMs = call.now - (closing?.at ?? -Infinity);
-    return ageMs < CLOSING_INTERVALS * config.probeIntervalMs ? closing : undefined;
+    return this.#context.call.now < (closing?.endsAt ?? -Infinity) ? closing : undefined;
+  }
+
+  get #lifeMs(): number {
+    return CLOSING_INTERVALS * this.#context.config.probeIntervalMs;
   }
 
   #signal({ member: { peer }, process, at }: Closing): void {

@@ -88,6 +88,10 @@ export class Crashes {
     this.held.retest();
   }
 
+  handleUdpRestored(): void {
+    this.watches?.resumeTests();
+  }
+
   handleNamed(process: string): void {
     this.context.process = process;
     this.watches?.introduce();

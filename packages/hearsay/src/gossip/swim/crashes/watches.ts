@@ -149,6 +149,12 @@ export class Watches {
     for (const watch of this.watches) if (watch.connection !== undefined) this.#retest(watch);
   }
 
+  /** Starts the tests that could not run while UDP was blocked. */
+  resumeTests(): void {
+    for (const watch of this.watches)
+      if (watch.connection !== undefined && watch.rttMs === Infinity) this.#retest(watch);
+  }
+
   handleTimeout(now: Instant): void {
     if (this.reviewAt <= now) this.#review();
     for (const watch of this.watches) {

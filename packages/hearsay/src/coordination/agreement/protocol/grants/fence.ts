@@ -53,7 +53,7 @@ export function fenceOf({ ring, cluster, now }: RingFacts, isWaking = false): Fe
   );
   const unheard = new Set([...others.filter((name) => !isHeard(name)), ...cluster.failedSince()]);
   const names = cluster.mayAct([...unheard]);
-  if (names.length > 0 && (isUnlisted || cluster.isAddressLost))
+  if (names.length > 0 ? isUnlisted || cluster.isAddressLost : isUnlisted && cluster.isSupplanted)
     return { cause: cluster.isAddressLost ? "addressLost" : "unlisted", names };
   // A watch that a proxy has closed during the block has looked like a crash of this node.
   const isAlone = resumed !== undefined && !others.some(isHeard);

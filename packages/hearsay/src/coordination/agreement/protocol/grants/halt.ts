@@ -100,7 +100,8 @@ export function haltOf(facts: CandidateFacts): Halt {
   const fence = ring.doubt ?? fenceOf(facts);
   if (fence !== undefined && (ring.role.lead ?? awaited) !== undefined) {
     const [cause, cure] = FENCES[fence.cause];
-    const words = `${cause}, so ${named(facts, fence.names)} may have continued without this node`;
+    const others = fence.names.length > 0 ? named(facts, fence.names) : "a listed instance";
+    const words = `${cause}, so ${others} may have continued without this node`;
     return {
       why: awaited ? "memberMissing" : "noLease",
       words,

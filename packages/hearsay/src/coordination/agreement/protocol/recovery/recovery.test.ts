@@ -144,6 +144,11 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "no doubt": [{ ring: { doubt: DOUBT }, answers: { c: {} } }],
   "doubt ends": [
     { ring: { doubt: DOUBT, dropsUnlisted: true }, answers: { b: {} }, loss: "unlisted" },
+    {
+      ring: { doubt: DOUBT },
+      answers: { b: {}, c: { ...EMPTY_DISK, rule: "majority" } },
+      loss: "restarted",
+    },
   ],
   "outdated copies": [
     { ring: NEW, answers: { b: OUTDATED }, exited: ["c"] },

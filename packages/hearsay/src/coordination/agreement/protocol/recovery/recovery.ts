@@ -122,19 +122,28 @@ export function decideRecovery(
   return decision.result ? { ...decision, result: { ...decision.result, predecessor } } : decision;
 }
 
-/** The doubted members may have continued the ring, so each must answer or be written off. */
+/**
+ * The doubted members may have continued the ring, so each must answer or be written off. Only a
+ * member that has kept its state can show that it has not continued.
+ */
 function afterDoubt(
   facts: CandidateFacts,
-  { answers }: Election,
+  election: Election,
   doubted: readonly string[],
 ): RecoveryDecision {
-  const names = doubted.filter((name) => !answers.has(name));
-  const awaited = names.filter(
+  const { answers } = election;
+  const absent = doubted.filter((name) => !answers.has(name));
+  const awaited = absent.filter(
     (name) => !facts.cluster.is(name, "stopped") && !isWrittenOff(facts, answers, name),
   );
   if (awaited.length > 0) return wait("doubt", awaited);
-  if (names.length === 0) return proceed("no doubt", ELECTED);
-  return proceed("doubt ends", { type: "recovered", loss: { cause: "unlisted", names } });
+  const obstacle = bootstrapObstacle(facts, election);
+  const isBlank = (answer?: RingStatus): boolean =>
+    answer?.position.historyId === 0 && (answer.rule !== "" || answer.isStarting);
+  const names = [...absent, ...doubted.filter((name) => isBlank(answers.get(name)))];
+  if (names.length === 0) return proceed("no doubt", ELECTED, obstacle);
+  const cause = absent.length > 0 ? "unlisted" : "restarted";
+  return proceed("doubt ends", { type: "recovered", loss: { cause, names } }, obstacle);
 }
 
 /** @param lost the members whose disks have later states, but will not return */

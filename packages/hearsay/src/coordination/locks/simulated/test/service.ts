@@ -17,6 +17,7 @@ interface SetUp {
   readonly size: number;
   readonly keepsNames?: boolean;
   readonly policy?: "majority";
+  readonly cluster?: string;
 }
 
 const SECRET = "a secret of more than thirty-two letters";
@@ -68,7 +69,10 @@ export class Service {
     await cluster.close();
   }
 
-  start(host: number, { isIdle = false } = {}): Promise<HearsayNode> {
+  start(
+    host: number,
+    { isIdle = false, cluster = this.#setUp.cluster } = {},
+  ): Promise<HearsayNode> {
     const { finding, size, keepsNames } = this.#setUp;
     const name = (this.names[host] = `host${host}-${keepsNames ? 0 : ++this.#starts}`);
     const list = Array.from({ length: size }, (_, i) => addressOf(i));
@@ -79,7 +83,7 @@ export class Service {
     }[finding];
     this.#droppedAt.set(addressOf(host), Infinity);
     return this.cluster.launch(
-      { name, bind: addressOf(host), secret: SECRET, ...options },
+      { name, bind: addressOf(host), secret: SECRET, ...options, ...(cluster && { cluster }) },
       (node, platform) => {
         this.#platforms.set(node, platform);
         node.on("trouble", ({ error }) => this.#troubles.push(error as HearsayError));
