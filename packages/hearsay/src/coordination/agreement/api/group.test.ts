@@ -71,7 +71,7 @@ describe("opening", () => {
     await store.seed("r");
     const node = new ScriptedRingNode({ store });
     Object.assign(node.readiness, { by: "alone" });
-    const group = node.open({ policy: "listed-majority" });
+    const group = node.open({ policy: "majority" });
     expect(group.halt.words).toContain("has not read its votes");
     await node.clock.advance();
     expect(node.commands).toEqual([]);
@@ -81,7 +81,7 @@ describe("opening", () => {
     group.refresh();
     await node.clock.advance();
     expect(node.commands).toMatchObject([
-      { saved: votesIn("r"), hasDisk: true, dropsUnlisted: true, wallMs: 3000 },
+      { saved: votesIn("r"), hasDisk: true, dropsUnlisted: false, wallMs: 3000 },
     ]);
   });
 
