@@ -6,7 +6,7 @@
  * to `plans/fixed/`.
  * @module
  */
-import { hasDatabase, ruleOf } from "../plan/plan.ts";
+import { hasDatabase } from "../plan/plan.ts";
 import type { Service } from "../plan/plan.ts";
 import type { Call } from "../run/history.ts";
 import type { Run } from "../run/run.ts";
@@ -49,11 +49,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       service.kind === "gossip" &&
       /no peer has confirmed the messages|^room\d\.close\(\)/u.test(text) &&
       instances.every((it) => it === by || !it.runs(atMs)),
-  },
-
-  "an update misses its own set": {
-    checkers: /^calls keep their order$/u,
-    applies: (_, { history }) => ruleOf(history.service) !== "database",
   },
 
   "add repeats a number with the default policy": {

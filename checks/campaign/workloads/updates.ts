@@ -239,6 +239,10 @@ export const updates: MakeWorkload = (history, given) => {
           if (!hasSucceeded(call) || !given().isCalm(sinceMs, atMs)) continue;
           if (destructions.some((it) => it.calledMs <= atMs && sinceMs <= it.settledMs + SPREAD_MS))
             continue;
+          // The previous release promises no order, as a caller or as a leader.
+          const previous = history.instances.filter(({ release }) => release === "previous");
+          const isMixed = previous.some((it) => it.startMs <= atMs && sinceMs <= it.exitMs);
+          if (isMixed && rule !== "database") continue;
           yield 1;
           if (result !== expected)
             yield { text: `${describeCall(call)} gave ${result}`, atMs, sinceMs, by };

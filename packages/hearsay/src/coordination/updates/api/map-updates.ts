@@ -14,11 +14,13 @@ import { listed } from "../../agreement/protocol/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { GROUP_PREFIX, UPDATES } from "../protocol/index.ts";
 import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
-import type { AskedUpdate, HostTime, UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
+import type { AskedUpdate, HostTime, SwapResult } from "../protocol/index.ts";
+import type { UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
 import { policyName, resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { HandlerRefusal } from "../../../cluster/requests/api/handlers.ts";
 import type { CancellableRequest } from "../../../cluster/requests/api/handlers.ts";
+import { CarriedRows } from "./carried-rows.ts";
 import { MapGroup } from "./map-group.ts";
 import { leftError, shownName } from "../../../gossip/maps/api/map-reports.ts";
 import { MigratingUpdates } from "./migrating-updates.ts";
@@ -31,6 +33,7 @@ interface Entry {
   readonly store: string;
   /** The map's own policy, which overrides the policy of the ring "hearsay.maps". */
   policy: ResolvedRingOptions | undefined;
+  readonly rows: CarriedRows;
   own?: OwnUpdates;
   replicas?: MapGroup;
   /** Whether the program has closed the map. */
@@ -85,7 +88,7 @@ export class MapUpdates {
       return;
     }
     this.closed(store);
-    const entry = { store, policy };
+    const entry = { store, policy, rows: new CarriedRows(this.#host, store) };
     this.#entries.set(store, entry);
     this.#joinIfUsed(entry);
   }
@@ -174,12 +177,11 @@ export class MapUpdates {
   /** Returns the object through which this node updates a map. The map must be open. */
   of(store: string): OwnUpdates {
     const entry = this.#entries.get(store) as Entry;
-    entry.own ??= new OwnUpdates(
-      store,
-      this.#node,
-      () => this.#join(entry),
-      (key) => this.#host.store(store)?.values(key),
-    );
+    entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry), {
+      values: (key) => this.#host.store(store)?.values(key),
+      rows: entry.rows,
+      isLeader: () => this.isLeader(store),
+    });
     return entry.own;
   }
 
@@ -272,19 +274,21 @@ export class MapUpdates {
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
-    const { store, key } = asked;
-    if (typeof store !== "string" || typeof key !== "string")
+    const { store, key, rows = "" } = asked;
+    if (typeof store !== "string" || typeof key !== "string" || typeof rows !== "string")
       throw new Error("malformed update request");
     const entry = this.#entries.get(store);
     const reason = entry
       ? this.#join(entry).wake()?.words
       : `${this.#node.rings.self} does not hold the map`;
     if (reason !== undefined) throw new HandlerRefusal("ERR_NO_OWNER", reason, false);
+    const carried = (entry as Entry).rows;
+    carried.merge(rows);
     const id = ++this.#count;
     request.onCancel = () => {
       if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key, id });
     };
-    return new Promise((resolve, reject) => {
+    const answer = new Promise((resolve, reject) => {
       this.#calls.set(id, { resolve, reject });
       this.#command({
         type: "call",
@@ -292,6 +296,13 @@ export class MapUpdates {
         call: { id, from: request.from, asked },
         time: this.#time,
       });
+    });
+    if (asked.rows === undefined || ("turn" in asked && asked.turn !== undefined)) return answer;
+    return answer.then((result) => {
+      if (typeof result === "number") return [result, carried.ofAnswer(key)];
+      // The caller knows the values of a successful swap.
+      const { isDone } = result as SwapResult;
+      return isDone ? [{ isDone, values: [] }, carried.ofAnswer(key)] : result;
     });
   }
 

@@ -30,7 +30,11 @@ test.for([
       "m",
       node as never,
       () => ({ rule: "all", ownerOf: () => "b" }),
-      () => [Uint8Array.of(local)],
+      {
+        values: () => [Uint8Array.of(local)],
+        isLeader: () => false,
+        rows: { ofCall: () => "", mergeAnswer: () => {} },
+      },
     );
     const sell = (values: readonly Uint8Array[]): Uint8Array => {
       const stock = values[0]![0]!;

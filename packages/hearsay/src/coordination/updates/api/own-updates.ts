@@ -27,6 +27,7 @@ import type { NodeRequests } from "../../../cluster/requests/api/node-requests.t
 import type { Rings } from "../../rings/api/rings.ts";
 import type { RequestOptions } from "../../../runtime/options/request-options.ts";
 import { noop } from "../../../runtime/noop.ts";
+import type { CarriedRows } from "./carried-rows.ts";
 import type { MapGroup } from "./map-group.ts";
 import { StrandedError } from "./stranded-calls.ts";
 import type { StrandedCalls } from "./stranded-calls.ts";
@@ -41,16 +42,21 @@ export interface UpdatingNode {
   readonly stranded: StrandedCalls;
 }
 
-/** Returns the local values of a key, or `undefined` while the map has no store. */
-type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
+/** This node's replica of the map. */
+interface LocalReplica {
+  /** Returns `undefined` while the map has no store. */
+  values(key: string): readonly Uint8Array[] | undefined;
+  isLeader(): boolean;
+  readonly rows: Pick<CarriedRows, "ofCall" | "mergeAnswer">;
+}
 
 /**
  * The maximum number of UTF-16 code units in the routing key of an update request. A longer key is
  * truncated, which is harmless because the request's payload contains the whole key.
  */
 const MAX_UNITS = 80;
-/** This error aborts a request whose policy is no longer the policy of the map. */
-const OTHER_POLICY = new Error("the policy of the map has changed");
+/** Aborts a request between two attempts, because it was made for another policy or leader. */
+const OUTDATED = new Error("the policy or the leader of the map has changed");
 
 const VALUES = /* @__PURE__ */ new Slab();
 
@@ -62,11 +68,18 @@ function bytesToDecode(base64: string): Uint8Array {
   return updatedBytes(base64, VALUES);
 }
 
+/**
+ * A swap of such values has no room for the rows, so it always follows a turn, which carries them.
+ */
+function isLarge(values: readonly string[]): boolean {
+  return values.reduce((sum, { length }) => sum + length, 0) > 128 << 10;
+}
+
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
   readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
-  readonly #localValues: LocalValues;
+  readonly #local: LocalReplica | undefined;
   /**
    * The latest update of each key that is in flight on this node. The next update of the key waits
    * for it instead of racing against it. The promise resolves with the leader's values, or with
@@ -78,9 +91,9 @@ export class OwnUpdates implements KeyUpdates {
     store: string,
     node: UpdatingNode,
     replicas: () => Pick<MapGroup, "rule" | "ownerOf">,
-    localValues: LocalValues = () => undefined,
+    local?: LocalReplica,
   ) {
-    this.#localValues = localValues;
+    this.#local = local;
     this.#store = store;
     this.#node = node;
     this.#replicas = replicas;
@@ -147,7 +160,9 @@ export class OwnUpdates implements KeyUpdates {
     if (signal?.aborted === true) throw signal.reason;
     let before = await (earlier &&
       inTime(earlier, "earlier updates of this node have not finished"));
-    if (optimistic === true) before ??= this.#localValues(key)?.map((bytes) => encodeBase64(bytes));
+    if (optimistic === true)
+      before ??= this.#local?.values(key)?.map((bytes) => encodeBase64(bytes));
+    if (before !== undefined && isLarge(before)) before = undefined;
     let hasTurn = before === undefined;
     before ??= await take();
     try {
@@ -168,7 +183,7 @@ export class OwnUpdates implements KeyUpdates {
         const after = outcome.value && encodeBase64(outcome.value);
         const swap = { store: this.#store, key, before, isTake, after, ttlMs, isSlow: hasTurn };
         const result: SwapResult = await ask(swap, false);
-        if (result.isDone) return result.values;
+        if (result.isDone) return after === undefined ? [] : [after];
         hasTurn = true;
         if (clock.now() >= endsAt) throw tooLate("other nodes kept changing the key");
         before = result.values;
@@ -193,23 +208,36 @@ export class OwnUpdates implements KeyUpdates {
     const endsAt = later(rings.clock.now(), options.timeoutMs);
     for (let limits = options; ;) {
       const { rule } = this.#replicas();
+      const isLocal = this.#local?.isLeader() === true;
+      const rows = isLocal ? undefined : this.#rowsFor(asked);
       const ownerOf = (): string => {
         const replicas = this.#replicas();
-        if (replicas.rule !== rule) throw OTHER_POLICY;
+        if (replicas.rule !== rule || (isLocal && !this.#local?.isLeader())) throw OUTDATED;
         return replicas.ownerOf(options.timeoutMs);
       };
       const key = truncateText(` ${asked.key}`, MAX_UNITS);
       const attempt = limits;
       const send = (route: () => string): Promise<unknown> =>
-        requests.requestVia(route, UPDATE_REQUESTS, key, { rule, ...asked }, attempt);
+        requests.requestVia(route, UPDATE_REQUESTS, key, { rule, rows, ...asked }, attempt);
       try {
-        return await (mayStrand && rule !== "all" ? stranded.watch(ownerOf, send) : send(ownerOf));
+        const isWatched = mayStrand && rule !== "all";
+        const answer = await (isWatched ? stranded.watch(ownerOf, send) : send(ownerOf));
+        if (!Array.isArray(answer)) return answer;
+        this.#local?.rows.mergeAnswer(asked.key, answer[1] as string);
+        return answer[0];
       } catch (error) {
         const isRepeated = error instanceof StrandedError && options.retry === true;
-        if (error !== OTHER_POLICY && !isRepeated) throw error;
+        if (error !== OUTDATED && !isRepeated) throw error;
         limits = { ...options, timeoutMs: this.#leftMs(endsAt) };
       }
     }
+  }
+
+  /** Returns the rows that a call carries, or `undefined` if it neither writes nor takes a turn. */
+  #rowsFor(asked: AskedUpdate): string | undefined {
+    if ("amount" in asked || asked.turn === "take") return this.#local?.rows.ofCall(asked.key);
+    if (asked.turn !== undefined) return undefined;
+    return this.#local && (isLarge(asked.before) ? "" : this.#local.rows.ofCall(asked.key));
   }
 
   #leftMs(endsAt: number): number {

@@ -13,6 +13,8 @@ interface OfKey {
   readonly ttlMs?: number | undefined;
   /** The caller's policy. */
   readonly rule?: string | undefined;
+  /** If set, an answer to a write is the pair of the result and the key's rows: `carried-rows.ts`. */
+  readonly rows?: string | undefined;
 }
 
 /** A request to replace the values of a key, provided that they still equal `before`. */

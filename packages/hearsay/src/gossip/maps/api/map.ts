@@ -228,7 +228,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * delete the key. In a durable map, the database takes the leader's role. If the map has a
    * schema, `fn` receives the schema's output type and returns its input type, and the call
    * resolves with the output type.
-   * @returns the new value, which `get` returns a moment later, on this node as on others
+   * @returns the new value, which `get` returns on other nodes a moment later
    * @throws HearsayError as `set` does; any error that `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if
    *   the leader rejects the value; `ERR_NO_OWNER` if the policy does not allow updates on this
    *   side of a partition. After a `RequestError` with `mayHaveRun`, the update may have been
@@ -309,7 +309,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * Atomically adds an integer to the value of a key, treating a missing key as 0. The map's leader
    * applies the additions in order, so every addition counts and gets its own result. In a durable
    * map, the database takes the leader's role.
-   * @returns the new number, which `get` returns a moment later, on this node as on others
+   * @returns the new number, which `get` returns on other nodes a moment later
    * @throws HearsayError `ERR_OPTION`, also if the map has a schema or a custom encoding;
    *   `ERR_STATE`; a `RequestError` with `ERR_HANDLER` if the current value is not an integer.
    *   After an error with `mayHaveRun`, the addition may have been applied
