@@ -103,17 +103,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       atMs < (by?.startMs ?? 0) + 4000 &&
       instances.every((it) => it === by || !it.runs(atMs)),
   },
-
-  "history omits the node's own messages": {
-    checkers: /^history is complete$/u,
-    applies: ({ by, call }, { history }) => history.service.kind === "node" && call?.by === by,
-  },
-
-  "history: false replays messages after a fault": {
-    checkers: /^no unwanted history$/u,
-    applies: ({ sinceMs = 0, atMs }, { history, given }) =>
-      history.service.kind === "node" && !given.isConnected(sinceMs, atMs),
-  },
 };
 
 export function expectedKindOf(

@@ -35,6 +35,7 @@ import type { PubSub, PubSubCommand } from "../protocol/index.ts";
 import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
 import { checkPayload } from "../../../runtime/encoding/payload.ts";
+import { ReplyCredits } from "./reply-credits.ts";
 import type { BroadcastTenants } from "./broadcast-tenants.ts";
 import type { Delivery, ResolvedTopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import { publicationOverflow } from "../../../gossip/topic/api/topic-limits.ts";
@@ -103,6 +104,7 @@ interface OpenBatch {
 }
 
 export class Publications {
+  readonly credits: ReplyCredits = new ReplyCredits();
   readonly #self: string;
   readonly #ports: Ports;
   readonly #host: TopicsHost;
@@ -255,6 +257,12 @@ export class Publications {
     this.#isReleasing = false;
   }
 
+  /** Logs the open batch of a topic, and returns the number of this node's latest message. */
+  endBatch(topic: string): number {
+    if (this.#batch?.topic === topic) this.#sendBatch(false);
+    return this.#number;
+  }
+
   onSettled(): void {
     this.#progress.resolve();
   }
@@ -320,7 +328,8 @@ export class Publications {
       delivery === "tree"
         ? pubSub.mustWait(topic, isFinal ? "fastest" : pace)
         : machine.isCongested && machine.isWaitedFor(clock.now());
-    if (isCongested || (!isFinal && pubSub.mustWaitForReaders(topic, pace))) {
+    const ignoresReaders = isFinal || this.credits.has(topic);
+    if (isCongested || (!ignoresReaders && pubSub.mustWaitForReaders(topic, pace))) {
       this.#cancelPoll ??= clock.wake(later(clock.now(), POLL_MS), () => {
         this.#cancelPoll = undefined;
         this.release();
@@ -347,6 +356,7 @@ export class Publications {
     delivery: Delivery,
     pace: Pace,
   ): void {
+    this.credits.spend(command.topic, command.payload.length);
     if (delivery !== "tree") {
       this.#broadcast++;
       // The name of each of these deliveries is also the name of the tenant that implements it.

@@ -25,7 +25,7 @@ import { Publications, soon } from "./publications.ts";
 import type { TopicNode, TopicsHost } from "./publications.ts";
 import type { ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
 import { Topic } from "../../../gossip/topic/api/topic.ts";
-import type { TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
+import type { OwnBatch, TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
 import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
 import {
   checkSameOptions,
@@ -239,13 +239,24 @@ export class Topics implements Subsystem, TopicOwner {
   }
 
   onReaders(topic: string, behind: ReadersBehind, isFull: boolean): void {
+    this.publications.credits.onReaders(topic, behind !== "none");
     this.publications.command({ type: "readers", topic, behind, isFull });
+  }
+
+  ownHistory(name: string, upTo: number): OwnBatch[] {
+    const node = this.host.running as TopicNode | undefined;
+    return node?.pubSub.unreadOwn(name).filter(({ number }) => number <= upTo) ?? [];
   }
 
   closeTopic(name: string): Promise<void> {
     const topic = this.#open.get(name) as OpenTopic;
     const { published, waiting } = topic.view();
     this.#open.delete(name);
+    this.publications.credits.onReaders(name, false);
+    if (topic.hasSubscribed) {
+      this.publications.endBatch(name);
+      this.publications.command({ type: "ownRead", topic: name });
+    }
     // Unsubscribe immediately, so that reopening the topic starts a new subscription.
     this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
     const { validating } = topic;
@@ -290,7 +301,7 @@ export class Topics implements Subsystem, TopicOwner {
   }
 
   #begin(topic: OpenTopic): void {
-    topic.begin();
+    topic.begin(this.publications.endBatch(topic.name));
     this.reconsider(topic.name);
     const node = this.host.running as TopicNode | undefined;
     if (topic.options.delivery !== "flood") return;

@@ -240,7 +240,7 @@ function messageOf(
     position: batch.position,
     count: batch.count,
     number: batch.number,
-    ageMs: ageOf(batch.publishedAt, now),
+    ageMs: ageOf(batch.publishedAt, now, batch.cameAt),
     hops: Math.min(batch.hops + 1, MAX_HOPS),
     askAfterMs: stream.askAfterMs,
     isTree: feed.isTree,

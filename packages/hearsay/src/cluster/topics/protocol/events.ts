@@ -25,6 +25,8 @@ export interface TopicOrigin {
 
 export type PubSubCommand =
   | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
+  /** Says that subscribers on this node have received all of its own messages so far. */
+  | { readonly type: "ownRead"; readonly topic: string }
   /** Asks the directory for the subscribers, before the first publication. */
   | { readonly type: "wake" }
   /** Starts the guarantee of delivery on a node without members, whose `ready()` has resolved. */

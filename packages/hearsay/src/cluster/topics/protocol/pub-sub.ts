@@ -63,8 +63,8 @@ import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
 import { lagsBehind } from "./slow-lines.ts";
 import { SlowReaders } from "./slow-readers.ts";
-import { headNumber, isRelay, batchAt } from "./stream.ts";
-import type { TopicStream } from "./stream.ts";
+import { headNumber, isRelay, batchAt, payloadsOf } from "./stream.ts";
+import type { Batch, TopicStream } from "./stream.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { TopicRow } from "./streams.ts";
 import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
@@ -174,6 +174,23 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     return this.#flow.mustWait(topic, pace);
   }
 
+  /**
+   * Returns this node's own logged messages that no subscriber on this node has received. The
+   * payloads are valid only until the next input.
+   */
+  unreadOwn(
+    topic: string,
+  ): (Pick<Batch, "number" | "trace"> & { origin: string; payloads: Uint8Array })[] {
+    return this.#ownStreams(topic).flatMap(({ name: { origin }, batches, delivered }) =>
+      batches.flatMap((batch) => {
+        const payloads = batch && batch.number > delivered ? payloadsOf(batch) : undefined;
+        return batch && payloads
+          ? { origin, number: batch.number, trace: batch.trace, payloads }
+          : [];
+      }),
+    );
+  }
+
   /** Like `mustWait`, but for slow readers. */
   mustWaitForReaders(topic: string, pace: Pace): boolean {
     return this.#flow.mustWaitForReaders(topic, pace);
@@ -280,6 +297,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "subscribe":
         this.#subscribe(command.topic, command.isSubscribed, context);
         return this.handOvers.reviewAll(context);
+      case "ownRead":
+        for (const own of this.#ownStreams(command.topic)) own.delivered = headNumber(own);
+        return;
       case "readyAlone":
         return this.#settle(command.topic, context.now);
       case "readers":

@@ -94,13 +94,16 @@ export interface TopicStream {
   declined: number;
   /** At a subscriber: the publisher is shutting down, so batches up to here are not declined. */
   finalHead: number;
-  /** At a subscriber: the publisher's number of the last message that was delivered. */
+  /** The publisher's number of the last message that subscribers on this node have received. */
   delivered: number;
   /** At a subscriber: messages up to this number may have been delivered in a forgotten stream. */
   watermark: number;
   /** Whether `StreamRetention` has the stream in its queue. */
   isKept: boolean;
 }
+
+/** With `history: false`, a subscriber may get the messages of this time before its subscription. */
+const MAX_MARGIN_MS = 750;
 
 export function newStream(name: StreamName, isOwn: boolean): TopicStream {
   return {
@@ -179,13 +182,16 @@ export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
 }
 
 /**
- * Returns the age of a message, reduced by a tenth and rounded down. A message that was published
+ * Returns the age of a message, reduced by a margin and rounded down. A message that was published
  * after a subscriber opened the topic must not appear older than the subscription, even if this
- * node's clock runs faster than the subscriber's clock.
+ * node's clock runs faster than the subscriber's clock. Two clocks differ by a tenth for moments,
+ * and by less than a thousandth in the long run.
+ * @param cameAt the time from which this node's clock has measured the age
  */
-export function ageOf(publishedAt: number, now: Instant): number {
+export function ageOf(publishedAt: number, now: Instant, cameAt: number = publishedAt): number {
   const ms = Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);
-  return ms - Math.floor(ms / 10);
+  const heldMs = Math.min(ms, now - cameAt);
+  return ms - Math.floor(Math.min(heldMs / 10, 250 + heldMs / 1000, MAX_MARGIN_MS));
 }
 
 export function isRelay({ reach }: { readonly reach: number }): boolean {

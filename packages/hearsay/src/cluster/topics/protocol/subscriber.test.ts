@@ -90,7 +90,7 @@ describe("a batch", () => {
     expect(node.take(/batch/)).toEqual(["2: batch 1 reach 5", "1: batch 1 reach 10"]);
     expect(node.history.sent()[0]).toMatchObject({
       hops: 3,
-      ageMs: 90,
+      ageMs: 100,
       askAfterMs: 70,
       number: 101,
     });

@@ -58,6 +58,9 @@ interface ReceivedBatch extends Traced {
   readonly isPaced: boolean;
 }
 
+/** @internal */
+export type OwnBatch = Pick<ReceivedBatch, "origin" | "number" | "payloads" | "trace">;
+
 /** A message that was published on a topic by any node, including this node. */
 export interface TopicMessage<T> {
   readonly type: "message";
@@ -132,6 +135,11 @@ export interface TopicOwner {
    */
   onReaders?(topic: string, behind: ReadersBehind, isFull: boolean): void;
   /**
+   * Returns this node's logged messages up to a number, unless subscribers here have received them.
+   * @internal
+   */
+  ownHistory?(topic: string, upTo: number): OwnBatch[];
+  /**
    * Frees the topic's name. Resolves when the receivers have the messages that this node published
    * on it.
    */
@@ -200,6 +208,8 @@ export class Topic<T = unknown, Input = any> {
    */
   #isUsed = false;
   #hasSubscribed = false;
+  /** The number of the last message that this node had published when it opened the topic. */
+  #lastOwn = 0;
   /** The last result of `decide`. */
   #wantsMessages = true;
   /** The reason why publishing is refused, once the topic has ended. */
@@ -483,7 +493,8 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal Marks the time from which messages can arrive. */
-  begin(): void {
+  begin(lastOwn = 0): void {
+    this.#lastOwn = lastOwn;
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
     if (this.options.history && !this.#hasSubscribed)
@@ -505,6 +516,22 @@ export class Topic<T = unknown, Input = any> {
     this.#discardEarly();
     this.#emitter.close();
     this.#readers?.close();
+  }
+
+  /** @internal */
+  get hasSubscribed(): boolean {
+    return this.#hasSubscribed;
+  }
+
+  /** The history includes the messages that this node published before it opened the topic. */
+  #holdOwnHistory(): void {
+    for (const batch of this.#owner.ownHistory?.(this.name, this.#lastOwn) ?? []) {
+      const { origin, number, payloads, trace } = batch;
+      unpackPayloads(payloads, (start, end, index) => {
+        this.#delivered++;
+        this.#hold(payloads.subarray(start, end), origin, number + index, 0, true, trace);
+      });
+    }
   }
 
   #isBefore(time: number, ageMs: number): boolean {
@@ -534,8 +561,8 @@ export class Topic<T = unknown, Input = any> {
     isHistory: boolean,
     trace?: string,
   ): void {
-    // A program that publishes and then subscribes does not expect its own earlier messages.
-    if (this.#early === undefined || hops === 0) return;
+    // A program that publishes on an open topic, and then subscribes, does not expect that message.
+    if (this.#early === undefined || (hops === 0 && !isHistory)) return;
     // Held messages reach an iterator in one burst, so its buffer counts all of them as history.
     const deliver = (copy: Uint8Array): void =>
       this.#decode(copy, origin, number, hops, true, trace);
@@ -616,6 +643,7 @@ export class Topic<T = unknown, Input = any> {
     this.#subscribers += change;
     const early = change > 0 && !this.#hasSubscribed ? this.#early : undefined;
     const getsHistory = early !== undefined && early.remainingMs >= 0;
+    if (getsHistory) this.#holdOwnHistory();
     this.#hasSubscribed ||= change > 0;
     if (early !== undefined) {
       // A program may subscribe late on purpose, so an expired history is reported only to

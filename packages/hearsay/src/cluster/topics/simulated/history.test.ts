@@ -1,0 +1,73 @@
+/** Which earlier messages a first subscriber receives. */
+import { expect, test } from "vitest";
+import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
+import type { HearsayNode } from "../../../node/node.ts";
+
+async function notify(node: HearsayNode, value: unknown): Promise<void> {
+  const topic = node.topic("room");
+  await topic.publish(value);
+  await topic.close();
+}
+
+async function visit(cluster: VirtualCluster, node: HearsayNode, history = true, say?: unknown) {
+  const topic = node.topic("room", { history });
+  const values: unknown[] = [];
+  topic.subscribe(({ value }) => values.push(value));
+  if (say !== undefined) await topic.publish(say);
+  await cluster.sleep("2s");
+  await topic.close();
+  return values;
+}
+
+test("the history is the same on a publisher as on another node", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const nodes = await cluster.form(["a", "b", "c"]);
+    for (const node of nodes.slice(0, 2)) await notify(node, node.name);
+    for (const node of nodes) expect((await visit(cluster, node)).toSorted()).toEqual(["a", "b"]);
+  });
+});
+
+test.for([1, 2])(
+  "among %i nodes, a node gets each own message once, and in order",
+  async (size) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const [node] = (await cluster.form(["a", "b"].slice(0, size))) as [HearsayNode];
+      for (const first of [0, 2, 4]) {
+        await notify(node, first);
+        expect(await visit(cluster, node, true, first + 1)).toEqual([first, first + 1]);
+      }
+      await notify(node, "old");
+      expect(await visit(cluster, node, false, "new")).toEqual(["new"]);
+    });
+  },
+);
+
+test.for(["20s", "5m", "1h"] as const)(
+  "history: false replays at most a second after a partition of %s",
+  async (time) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(
+      async () => {
+        const [a, b] = await cluster.form(
+          ["a", "b"],
+          {},
+          (node) => void node.on("trouble", () => {}),
+        );
+        const topic = b!.topic("room", { history: false });
+        for (let ms = 5000; ms > 0; ms -= 100)
+          await topic.publish(ms).then(() => cluster.sleep(100));
+        cluster.partition(["a"], ["b"]);
+        const ages: number[] = [];
+        a!.topic<number>("room", { history: false }).subscribe(({ value }) => ages.push(value));
+        await topic.publish(0);
+        await cluster.sleep(time);
+        cluster.repair();
+        await cluster.until(() => ages.includes(0), { within: "5m" });
+        expect(ages[0]).toBeLessThanOrEqual(1000);
+      },
+      { within: "2h" },
+    );
+  },
+);
