@@ -18,7 +18,16 @@ const FAULTS: [fault: string, size: number, maxGapS: number, act: Fault][] = [
   ["a crash", 2, 6.5, (service) => service.kill(0)],
   ["a vanished container", 2, 6.5, (service) => service.vanish(0)],
   ["a crash and a restart", 2, 6.5, (it) => it.kill(0).then(() => restart(it, [0], 2))],
-  ["a crash of two", 3, 9, (it) => Promise.all([it.kill(0), it.kill(1)])],
+  [
+    "two crashes in a row",
+    3,
+    12,
+    (it) =>
+      it
+        .kill(0)
+        .then(() => it.cluster.sleep("2s"))
+        .then(() => it.kill(1)),
+  ],
   [
     "a crash and a restart of two",
     3,

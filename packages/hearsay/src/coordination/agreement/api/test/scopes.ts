@@ -112,7 +112,7 @@ const WITH_DEFAULT_POLICY: NamedScope[] = [
     { ...PAIR, survivesOneLoss: true, losesNothing: true, faults: [["release", "tick"], ["fin"]] },
     [...TAKEOVER, "grant moves", "tick runs"],
   ),
-  named({ ...PAIR, nodes: 3, survivesOneLoss: true, faults: [["fin"], ["fin"]] }, TAKEOVER),
+  named({ ...PAIR, nodes: 3, faults: [["fin"], ["fin"]] }, TAKEOVER),
   named({ ...PAIR, faults: [["cut", "split", "pause"], ["fin a"]] }, TAKEOVER),
   named({ ...PAIR, nodes: 3, spares: 1, faults: [["split b"], ["join"], ["fin a"]] }, TAKEOVER),
   named(

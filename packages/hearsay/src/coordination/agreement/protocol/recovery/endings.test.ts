@@ -56,6 +56,7 @@ test.for<RingCase>([
   ["the verdict was retracted", ({ cluster, now }) => cluster.onCrash("c", "", now)],
   ["the member has returned", (step) => step.register("c")],
   ["another process has crashed", ({ cluster }) => cluster.onCrash("c", "c2", 1000 as Instant)],
+  ["all other members have crashed at once", (step) => (step.at(1500).crash("b"), step.at(9000))],
   [
     "the voter has a disk",
     ({ replicated }) => Object.assign(replicated.members[2]!.process!, { hasDisk: true }),

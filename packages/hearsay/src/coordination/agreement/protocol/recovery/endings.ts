@@ -6,6 +6,7 @@
  * @see docs/protocols/recovery.md#fates
  * @module
  */
+import { SECOND_MS } from "../../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
 import type { Fate } from "../fates.ts";
 import { UNLISTED_MS } from "../instance-list.ts";
@@ -116,11 +117,18 @@ function replaced(
   return false;
 }
 
-/** A false verdict has a whole lease to be refuted, unless a successor confirms the crash. */
+/**
+ * A false verdict has a whole lease to be refuted, unless a successor confirms the crash. A node
+ * that has lost several members at once, and has no other, may be the one that is cut off.
+ */
 function crashed(facts: CandidateFacts, member: Absentee, answers: Answers): number | false {
-  const { crash } = facts.cluster.recordOf(member.name);
+  const { cluster } = facts;
+  const { crash } = cluster.recordOf(member.name);
   if (crash === undefined || !member.processes.includes(crash.process)) return false;
-  const isSettled = facts.now >= settlesAt(facts, member.name);
+  const isAtOnce = (at = Infinity): boolean => Math.abs(at - crash.at) < SECOND_MS;
+  const isCutOff =
+    cluster.live.size === 0 && cluster.namesWith((one) => isAtOnce(one.crash?.at)).length > 1;
+  const isSettled = !isCutOff && facts.now >= settlesAt(facts, member.name);
   return (isSettled || endingOf(facts, member, answers, "restarted") !== undefined) && crash.at;
 }
 

@@ -172,10 +172,7 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   ],
   "successor missing": [{ answers: { b: { rule: "", witnesses: ["d"] } }, exited: ["c"] }],
   operator: [{ removed: ["b", "c"], loss: "dismissed" }],
-  "voters crashed": [
-    { ring: LEASED, crashed: ["b", "c"], loss: "restarted" },
-    { ring: LEASED, crashed: ["b"], exited: ["c"], loss: "restarted" },
-  ],
+  "voters crashed": [{ ring: LEASED, crashed: ["b"], exited: ["c"], loss: "restarted" }],
   "voters lost": [
     { ring: { ...LEASED, leasedUntil: EXIT }, exited: ["b", "c"], loss: "restarted" },
     { exited: ["b", "c"], loss: "restarted" },
