@@ -182,6 +182,8 @@ export function topicCheckers({
         const isOwed = ({ call }: Message): boolean =>
           call.settledMs < ready.calledMs &&
           call.by.runs(call.calledMs, atMs) &&
+          // The previous release promises no own messages.
+          (isGossip || call.by !== by || by.release === "current") &&
           // A gossip node replays only the messages that arrived while the topic was not open.
           !(
             isGossip &&
@@ -196,7 +198,9 @@ export function topicCheckers({
     *"no unwanted history"() {
       for (const { by, name, ready, receipts } of subscriptions.filter((it) => !it.wantsHistory)) {
         // The age of a message on a gossip node omits its time in transit.
-        if (isGossip && !given().isConnected(ready.calledMs)) continue;
+        // The previous release understates it by a tenth.
+        const isInexact = isGossip || history.instances.some((it) => it.release === "previous");
+        if (isInexact && !given().isConnected(ready.calledMs)) continue;
         yield 1;
         for (const { id, atMs } of receipts) {
           const sinceMs = messages[id]?.call.settledMs ?? Infinity;
