@@ -103,6 +103,12 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       atMs < (by?.startMs ?? 0) + 4000 &&
       instances.every((it) => it === by || !it.runs(atMs)),
   },
+
+  "history: false replays messages that have waited in a connection": {
+    checkers: /^no unwanted history$/u,
+    applies: ({ sinceMs = 0, atMs }, { history, given }) =>
+      history.service.kind === "node" && !given.isConnected(sinceMs, atMs),
+  },
 };
 
 export function expectedKindOf(

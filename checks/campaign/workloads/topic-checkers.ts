@@ -198,9 +198,7 @@ export function topicCheckers({
     *"no unwanted history"() {
       for (const { by, name, ready, receipts } of subscriptions.filter((it) => !it.wantsHistory)) {
         // The age of a message on a gossip node omits its time in transit.
-        // The previous release understates it by a tenth.
-        const isInexact = isGossip || history.instances.some((it) => it.release === "previous");
-        if (isInexact && !given().isConnected(ready.calledMs)) continue;
+        if (isGossip && !given().isConnected(ready.calledMs)) continue;
         yield 1;
         for (const { id, atMs } of receipts) {
           const sinceMs = messages[id]?.call.settledMs ?? Infinity;
