@@ -1,5 +1,6 @@
 // Pinned messages for the chat.
 // With a database, the pins survive a restart of all instances, and their numbers are unique.
+// Without one, every side of a partition keeps numbering, so two pins can get the same number.
 /* oxlint-disable no-async-endpoint-handlers -- Express 5 handles rejected promises. */
 import express from "express";
 import { sharedNode } from "hearsay";
@@ -14,7 +15,7 @@ export async function addPins(app, io, jobs) {
   const node = sharedNode();
   const pins = node.map("pins", { durable: node.hasDatabase });
   /** @type {import("hearsay").ReplicatedMap<number>} */
-  const numbers = node.map("numbers", { durable: node.hasDatabase });
+  const numbers = node.map("numbers", { durable: node.hasDatabase, policy: "all" });
 
   app.get("/pins", (_request, response) => response.json(Object.fromEntries(pins)));
   app.post("/pins", express.json(), async (request, response) => {

@@ -282,12 +282,6 @@ export const AGREEMENT_BUGS: readonly PlantedBug[] = [
 
   ["linearizable updates", "add() repeats a number", STEADY, repeatsNumber],
   [
-    "numbers are unique",
-    "add() repeats a number with the default policy",
-    "service workloads=updates requestMs=200;run 15000",
-    repeatsNumber,
-  ],
-  [
     "linearizable updates",
     "a number was given twice before a majority was lost",
     RECOVERED,

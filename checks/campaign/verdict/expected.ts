@@ -6,23 +6,12 @@
  * to `plans/fixed/`.
  * @module
  */
-import { hasDatabase } from "../plan/plan.ts";
-import type { Service } from "../plan/plan.ts";
-import type { Call } from "../run/history.ts";
 import type { Run } from "../run/run.ts";
 import type { Violation } from "../run/workload.ts";
 
 interface Expected {
   readonly checkers: RegExp;
   applies(violation: Violation, run: Run): boolean;
-}
-
-const FIRST_COPY = /(?:complete copy|counters are exact)$/u;
-const LOST_DATA = /(?:kept writes|complete copy|counters are exact)$/u;
-
-/** Whether a missing write belongs to a value that only memory holds. */
-function isInMemory(call: Call | undefined, service: Service): boolean {
-  return call !== undefined && !(call.what.startsWith("map") && hasDatabase(service));
 }
 
 export const EXPECTED: Readonly<Record<string, Expected>> = {
@@ -48,59 +37,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
     applies: ({ text, atMs, by }, { history: { service, instances } }) =>
       service.kind === "gossip" &&
       /no peer has confirmed the messages|^room\d\.close\(\)/u.test(text) &&
-      instances.every((it) => it === by || !it.runs(atMs)),
-  },
-
-  "add repeats a number with the default policy": {
-    checkers: /^numbers are unique$/u,
-    applies: ({ sinceMs = 0, atMs }, { given }) => !given.isCalm(sinceMs, atMs),
-  },
-
-  "a first node without seeds is ready with empty maps": {
-    checkers: FIRST_COPY,
-    applies: ({ by }, { history: { service, instances } }) =>
-      ["first", "join"].includes(service.find) && by?.machine === "m1" && by !== instances[0],
-  },
-
-  "a graceful close makes a complete copy pass for partial": {
-    checkers: /^(?:calls succeed|reports have causes)$/u,
-    applies: ({ text, atMs }, { history: { service, instances } }) =>
-      service.kind === "node" &&
-      text.includes("ERR_SEPARATED") &&
-      instances.some(({ closeMs }) => closeMs <= atMs),
-  },
-
-  "a stale spare passes for a complete copy": {
-    checkers: FIRST_COPY,
-    applies: ({ atMs, call }, { history: { service }, given }) =>
-      service.kind === "node" && isInMemory(call, service) && !given.isConnected(atMs),
-  },
-
-  "one crash loses a map that requests open and close": {
-    checkers: LOST_DATA,
-    applies: ({ sinceMs = 0, atMs, call }, { history }) =>
-      history.service.kind === "node" &&
-      isInMemory(call, history.service) &&
-      history.instances.some(
-        ({ isCrash, exitMs }) => isCrash && sinceMs <= exitMs && exitMs <= atMs,
-      ),
-  },
-
-  "close() loses a map in silence beside an unreachable instance": {
-    checkers: LOST_DATA,
-    applies: ({ sinceMs = 0, atMs, call }, { history, given }) =>
-      isInMemory(call, history.service) &&
-      history.instances.some(
-        ({ closeMs, exitMs }) =>
-          sinceMs <= exitMs && closeMs <= atMs && !given.isConnected(closeMs, exitMs),
-      ),
-  },
-
-  "the only instance reports a loss when it closes a value at its start": {
-    checkers: /^reports have causes$/u,
-    applies: ({ text, atMs, by }, { history: { instances } }) =>
-      text.includes("a map was closed before") &&
-      atMs < (by?.startMs ?? 0) + 4000 &&
       instances.every((it) => it === by || !it.runs(atMs)),
   },
 

@@ -118,7 +118,10 @@ export const updates: MakeWorkload = (history, given) => {
       let isOpen = false;
       let destroys = false;
       const reopen = reopening(app, history, census, () => {
-        map = app.node.map("numbers", rule === "database" ? { durable: true } : app.policy);
+        // The previous release needs no policy, and then behaves as with "all".
+        const policy = app.instance.release === "previous" ? {} : ({ policy: "all" } as const);
+        const options = rule === "database" ? { durable: true } : { ...policy, ...app.policy };
+        map = app.node.map("numbers", options);
         isOpen = true;
         return () => {
           isOpen = false;
@@ -202,24 +205,6 @@ export const updates: MakeWorkload = (history, given) => {
         const { f, key, seen, process, calledMs, returnedMs } = illegal;
         const text = `no order explains that ${f}(${key}) on ${process} at ${ms(calledMs)} saw ${seen}`;
         yield { text, atMs: returnedMs ?? history.endMs, sinceMs: calledMs };
-      },
-
-      /** Unless the program has chosen otherwise, only a lost majority lets `add` repeat a number. */
-      *"numbers are unique"() {
-        const added = operations().filter(
-          ({ f, returnedMs }) => f === "add" && returnedMs !== null,
-        );
-        for (const second of rule === "default" && destructions.length === 0 ? added : []) {
-          const first = added.find(({ seen }) => seen === second.seen) as Operation;
-          const [sinceMs, atMs] = [first.calledMs, second.returnedMs as number];
-          yield 1;
-          if (first === second || census.mayForget(sinceMs, atMs)) continue;
-          yield {
-            text: `add() gave ${second.process} the number ${second.seen} again at ${ms(atMs)}`,
-            atMs,
-            sinceMs,
-          };
-        }
       },
 
       /** A loss excuses no second taker, unless the policy lets two sides continue. */

@@ -73,6 +73,6 @@ export async function collect(stream, most = Infinity) {
  */
 export function addOne(node, name, key) {
   /** @type {import("hearsay").ReplicatedMap<number>} */
-  const map = node.map(name);
+  const map = node.map(name, { policy: "all" });
   return map.add(key, 1, PATIENT);
 }

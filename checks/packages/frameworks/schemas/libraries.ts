@@ -78,7 +78,7 @@ export async function types(node: HearsayNode): Promise<Output[]> {
   // @ts-expect-error The same with Yup.
   await ofYup.set("a", { items: ["1"], at: new Date(), id: 1 });
   const length = z.string().transform((text) => text.length);
-  const lengths = node.map(defineMap("a", length));
+  const lengths = node.map(defineMap("a", length), { policy: "all" });
   (await lengths.update("a", (old = 0) => "x".repeat(old + 1))) satisfies number | undefined;
   // @ts-expect-error The schema refuses its own output.
   await lengths.set("a", 1);

@@ -455,7 +455,7 @@ export const AGENT_OPTIONS = [
     flags: "--map-policy <policy>",
     variable: "HEARSAY_MAP_POLICY",
     description:
-      "which side of a partition serves add and conditional writes, for maps without their own policy: majority, oldest, none or quorum:3; the same on every agent (default: all sides)",
+      "which side of a partition serves add and conditional writes, for maps without their own policy: majority, oldest, none, all or quorum:3; the same on every agent (default: such calls need a durable map)",
   },
   {
     key: "logLevel",

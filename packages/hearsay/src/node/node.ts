@@ -259,8 +259,8 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Shuts the node down gracefully. The node stops its adapters, jobs and handlers, transfers the
-   * data that no other member has, leaves the cluster, and closes its sockets. If the shutdown
-   * times out, a `trouble` event names the unfinished parts. You can call `close` at any time and
+   * data that no other member has, leaves the cluster, and closes its sockets. A `trouble` event
+   * names the unfinished work, and the data that no other member has confirmed. You can call `close` at any time and
    * more than once, even from a handler or a job.
    * @param options `timeoutMs` overrides the option `closeTimeoutMs`; a `signal` cancels the wait,
    *   but the node still closes
@@ -271,8 +271,9 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.calls.runClose(async () => {
       const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options, CLOSE_NAMES);
       NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
+      const isDefault = this.#options.hasDefaultTimeout && options.timeoutMs === undefined;
       await abortable(
-        () => this.#life.calls.detached(() => this.#life.shutdown.close(timeoutMs)),
+        () => this.#life.calls.detached(() => this.#life.shutdown.close(timeoutMs, isDefault)),
         options,
       );
     }, options);
@@ -390,7 +391,7 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Removes a dead member that will not come back. All nodes then list the member as `left` and
-   * stop trying to reach it, and rings stop waiting for it, however long ago it died. If the member
+   * stop trying to reach it, and rings and maps stop waiting for it, however long ago it died. If the member
    * is still alive, it refutes the removal and stays. Resolves when the removal is being gossiped.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`; `ERR_STATE` if the member is alive
    * @advanced
@@ -402,9 +403,10 @@ export class HearsayNode<Metadata = unknown> {
         await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
         void groups.dismiss(name);
       } catch (error) {
-        // A ring can wait for a member that the failure detector has long forgotten.
+        // A ring or a map can wait for a member that the failure detector does not know.
         const isUnknown = error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER";
-        if (isUnknown && (await groups.dismiss(name))) return;
+        const isMissed = this.#life.running?.antiEntropy?.misses(name) === true;
+        if (isUnknown && ((await groups.dismiss(name)) || isMissed)) return;
         throw error;
       }
       if (this.#life.need().serf === undefined) return;

@@ -132,6 +132,7 @@ describe("snapshots of maps", () => {
     const cluster = new VirtualCluster({ seed: 21 });
     await cluster.run(async () => {
       const node = await cluster.launch({ ...kept, name: "a" });
+      await node.map("carts").ready();
       await node.map("carts").set("x", 1);
       await cluster.sleep(500);
       await cluster.kill("a");
@@ -261,6 +262,7 @@ describe("machines", () => {
     };
     const node = await cluster.launch({ name: "a", ...options }, watch);
     cluster.disk(node).isFull = true;
+    await cluster.run(() => node.map("m").ready());
     await cluster.run(() => node.map("m").set("k", 1));
     await cluster.sleep("3s");
     expect(troubles).toEqual([expect.stringContaining("ENOSPC")]);

@@ -238,6 +238,10 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
     return this.ring.named(name);
   }
 
+  hasDeclared(kind: DirectoryKind, name: string): boolean {
+    return this.own.has(directoryKey(kind, name));
+  }
+
   isSettled(kind: DirectoryKind, name: string): boolean {
     return this.own.isSettled(directoryKey(kind, name));
   }

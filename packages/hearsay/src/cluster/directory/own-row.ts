@@ -53,6 +53,10 @@ export class OwnRow {
     };
   }
 
+  has(key: string): boolean {
+    return this.keys.has(key);
+  }
+
   isSettled(key: string): boolean {
     return this.isComplete && !this.waiting.has(key) && this.inFlight?.has(key) !== true;
   }

@@ -259,7 +259,8 @@ function report(
   for (const kind of DIRECTORY_KINDS) {
     const names = [...namesAmong(keys, kind)];
     if (names.length === 0) continue;
-    context.effects.signalDirectory({ type: "changed", kind, peer, names, ...change });
+    const idle = change.hasFailed && kind === "store" && { idle: [...namesAmong(keys, "idle")] };
+    context.effects.signalDirectory({ type: "changed", kind, peer, names, ...change, ...idle });
   }
   reportRings(keys, context);
 }

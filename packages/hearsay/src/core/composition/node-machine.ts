@@ -243,11 +243,12 @@ export class NodeMachine {
   }
 
   /**
-   * Returns the names of the peers that have not acknowledged every message posted to them.
+   * Returns the names of the peers that have not acknowledged every message posted to them,
+   * except the messages of the given tenant.
    * @internal
    */
-  unflushed(): string[] {
-    return this.sessions.unflushed();
+  unflushed(except?: Tenant): string[] {
+    return this.sessions.unflushed(except && this.#tenants.indexOf(except));
   }
 
   /** Whether a session is delivering bulk data over a slow line. @internal */

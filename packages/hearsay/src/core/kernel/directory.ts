@@ -43,6 +43,8 @@ export interface DirectoryView extends MemberPlaces {
   readonly unheard: readonly PeerId[];
   /** The other live members that have this name open. The returned list is never modified. */
   membersWith(kind: DirectoryKind, name: string): readonly PeerId[];
+  /** Whether this node has the name open. */
+  hasDeclared?(kind: DirectoryKind, name: string): boolean;
   /** The names that other live members have open. */
   names(kind: DirectoryKind): Iterable<string>;
   /** The live member with this name, if it has a directory. */
@@ -79,6 +81,8 @@ export type DirectoryInput =
       readonly isOpen: boolean;
       /** The member was declared dead. If it is only partitioned, it still has the names open. */
       readonly hasFailed?: boolean;
+      /** If the member was declared dead, those of its stores that it had declared `idle`. */
+      readonly idle?: readonly string[];
     }
   /** `isSettled` may have become true. If `isFirst` is set, `isComplete` has become true. */
   | { readonly type: "settled"; readonly isFirst: boolean }

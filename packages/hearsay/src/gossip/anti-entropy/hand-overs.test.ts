@@ -2,19 +2,16 @@
 import { expect, test } from "vitest";
 import type { Instant, NodeSignal, PeerId } from "../../core/kernel/index.ts";
 import { HandOvers } from "./hand-overs.ts";
-import { LostReplicas } from "./replicas.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
 
 class ClosingReplica {
   readonly log: string[] = [];
   readonly unreplicated = {
     version: 1,
-    wroteAt: 0,
-    successor: undefined,
+    successors: [],
     isShared: false,
     partner: "1",
   };
-  readonly lost = new LostReplicas();
   readonly machine: HandOvers;
   isLoading = false;
   now = 0 as Instant;
@@ -52,7 +49,6 @@ class ClosingReplica {
         lists: () => true,
       },
       unlisted: { sample: () => [] },
-      lost: this.lost,
       turn() {},
     };
     this.machine = new HandOvers(parts as never, { isUndecided: () => false } as never);
@@ -112,7 +108,7 @@ test("other members are asked to keep a spare only when no replica accepts", () 
 test("a confirmation does not cover later writes", () => {
   const replica = new ClosingReplica([1]).begin();
   replica.unreplicated.version++;
-  expect(replica.answer(1, "complete").unreplicated.successor).toBeUndefined();
+  expect(replica.answer(1, "complete").unreplicated.successors).toEqual([]);
   expect(replica.begin().answer(1, "complete", 1).runUntil()).toBe(
     "ask 1, done at 0, ask 1, loss at 2000",
   );
@@ -145,20 +141,6 @@ test.for([
     const replica = new ClosingReplica([1]);
     replica.unreplicated.isShared = isShared;
     expect(replica.begin(ms).runUntil()).toBe(`ask 1, ${outcome} at ${ms}`);
-  },
-);
-
-test.for([
-  [29_999, "loss"],
-  [30_000, "done"],
-] as const)(
-  "a write %i ms before the last replica was declared dead ends as %s",
-  ([ms, outcome]) => {
-    const replica = new ClosingReplica([]);
-    replica.unreplicated.wroteAt = -ms;
-    replica.lost.onFailed(replica.now);
-    replica.lost.onReplica("m", "1", false, replica.now);
-    expect(replica.begin().runUntil()).toBe(`${outcome} at 0`);
   },
 );
 

@@ -116,7 +116,20 @@ export interface SyncRequest extends Message {
   readonly gap: string;
 }
 
-/** The answer to `syncRequest`. It is sent again when the sender's state changes. */
+/** A dead member that may have rows of a store. See missing-replicas.ts. */
+export interface MissingReplica {
+  readonly name: string;
+  readonly address: string;
+  /** The time since the member was declared dead. */
+  readonly ageMs: number;
+  /** Whether the sender's copy is complete without the member. */
+  readonly isCovered: boolean;
+}
+
+/**
+ * The answer to `syncRequest`. It is sent again when the sender's state changes, and before the
+ * answer to a pull if it has `missing`.
+ */
 export interface SyncResponse extends Message {
   readonly type: "syncResponse";
   /**
@@ -141,6 +154,8 @@ export interface SyncResponse extends Message {
    * such as a lost replica.
    */
   readonly gap: string;
+  /** @internal */
+  readonly missing?: readonly MissingReplica[] | undefined;
 }
 
 /** The fingerprints of the stores that both the sender and the receiver have. */

@@ -5,6 +5,7 @@
  */
 import type { PeerId, Peers, PeerSampler } from "../../core/kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
+import type { Doubts } from "./doubts.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { Inflow } from "./inflow.ts";
 import type { InputContext } from "./input-context.ts";
@@ -20,6 +21,7 @@ export interface AntiEntropyParts {
   readonly peers: Peers;
   readonly replicas: ListedReplicas;
   readonly lost: LostReplicas;
+  readonly doubts: Doubts;
   /**
    * The members that may have any store. These are all members in a machine without a directory,
    * and no members otherwise.
@@ -40,6 +42,6 @@ export interface AntiEntropyParts {
    * Begins to compare stores with a peer. With `isPosted`, the whole comparison uses the session.
    */
   compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted?: boolean): void;
-  /** Whether a closing replica is handing the store over to this node. */
-  isOffered(store: string): boolean;
+  /** Whether this peer, by default any peer, is handing the store over to this node. */
+  isOffered(store: string, peer?: PeerId): boolean;
 }

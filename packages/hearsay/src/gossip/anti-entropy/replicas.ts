@@ -3,7 +3,7 @@
  * directory), and the replicas that were declared dead.
  * @module
  */
-import { HAS_DIRECTORY, DAY_MS, LazyMap } from "../../core/kernel/index.ts";
+import { HAS_DIRECTORY, LazyMap } from "../../core/kernel/index.ts";
 import type {
   DirectoryEffects,
   DirectoryView,
@@ -13,6 +13,7 @@ import type {
 } from "../../core/kernel/index.ts";
 import { groupTree, MulticastTree } from "../../core/multicast/index.ts";
 import type { InputContext } from "./input-context.ts";
+import { MISSED_MS } from "./missing-replicas.ts";
 import { ANTI_ENTROPY_CHANNEL } from "./wire.ts";
 
 const NONE: readonly PeerId[] = [];
@@ -53,6 +54,17 @@ export class ListedReplicas {
   used(store: string): readonly PeerId[] {
     const idle = new Set(this.#directory?.membersWith("idle", store));
     return idle.size === 0 ? this.of(store) : this.of(store).filter((peer) => !idle.has(peer));
+  }
+
+  /** Whether this node has declared its own replica idle. */
+  isIdleHere(store: string): boolean {
+    return this.#directory?.hasDeclared?.("idle", store) === true;
+  }
+
+  /** The live members whose stores the directory does not know. */
+  get unheard(): PeerId[] {
+    const members = this.#directory?.unheard ?? NONE;
+    return members.filter((peer) => this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL));
   }
 
   /**
@@ -162,14 +174,10 @@ export class ListedReplicas {
   }
 }
 
-/** A dead replica is remembered for this time, which equals the default of `forgetAfterMs`. */
-const MISSED_MS = DAY_MS;
-
 /**
- * Remembers the replicas of each store that were declared dead. They may only be partitioned, so a
- * node that has no other replica left reports that they lack its writes. They are forgotten when
- * the store gains a replica. A store that is not open on this node is _orphaned_ if its last
- * replica was declared dead, and the next search for that store reports the loss.
+ * Remembers the replicas of each open store that were declared dead. They may only be partitioned,
+ * so a write that has no other replica left names them as unconfirmed. They are forgotten when the
+ * store gains a replica.
  */
 export class LostReplicas {
   /** The time at which each replica was declared dead, by store and replica name, oldest first. */
@@ -179,26 +187,15 @@ export class LostReplicas {
    * replica does not bring back its writes.
    */
   private readonly absent = new LazyMap<string, Map<string, Instant>>();
-  /** The time at which each store became orphaned, oldest first. */
-  private readonly orphans = new LazyMap<string, Instant>();
-  private failedAt = -Infinity;
-
-  /**
-   * Records that a member was declared dead. The directory reports the member's stores during the
-   * same input.
-   */
-  onFailed(now: Instant): void {
-    this.failedAt = now;
-  }
 
   /**
    * Handles a member that has opened or closed a store, or that has joined or left while it had the
    * store open.
    */
-  onReplica(store: string, name: string, isOpen: boolean, now: Instant): void {
+  onReplica(store: string, name: string, change: "open" | "closed" | "failed", now: Instant): void {
     this.absent.get(store)?.delete(name);
-    if (isOpen) this.stores.delete(store);
-    else if (now === this.failedAt) {
+    if (change === "open") this.stores.delete(store);
+    else if (change === "failed") {
       const absent = this.absent.get(store) ?? new Map<string, Instant>();
       for (const [one, at] of absent) {
         if (now - at < MISSED_MS) break;
@@ -207,19 +204,6 @@ export class LostReplicas {
       this.absent.set(store, absent.set(name, now));
       this.stores.set(store, (this.stores.get(store) ?? new Map<string, Instant>()).set(name, now));
     }
-  }
-
-  setOrphaned(store: string, isOrphaned: boolean, now: Instant): void {
-    this.orphans.delete(store);
-    for (const [one, at] of this.orphans) {
-      if (now - at < MISSED_MS) break;
-      this.orphans.delete(one);
-    }
-    if (isOrphaned) this.orphans.set(store, now);
-  }
-
-  isOrphaned(store: string, now: Instant): boolean {
-    return now - (this.orphans.get(store) ?? -Infinity) < MISSED_MS;
   }
 
   closed(store: string): void {
@@ -238,11 +222,6 @@ export class LostReplicas {
   /** The dead replicas that have not returned, even if the store has gained other replicas. */
   absentNames(store: string, now: Instant): string[] {
     return recent(this.absent.get(store), now).map(([name]) => name);
-  }
-
-  /** Returns the time at which the first replica in `namesOf` was declared dead. */
-  since(store: string, now: Instant): Instant | undefined {
-    return recent(this.stores.get(store), now)[0]?.[1];
   }
 }
 

@@ -360,9 +360,10 @@ describe("the report", () => {
 
   test("an orphaned store reports the loss once", () => {
     const node = new ScriptedSearch([]);
-    node.lost.setOrphaned("map", true, node.now);
+    const dead = { name: "1", address: "", ageMs: 0, isCovered: false };
+    node.doubts.missing.add("map", dead, node.now, true);
     expect(node.begin({ isUnread: true }).take()).toEqual(["end lost"]);
-    expect(node.lost.isOrphaned("map", node.now)).toBe(false);
+    expect(node.doubts.missing.isOrphaned("map", node.now)).toBe(false);
   });
 
   test("a complete copy dispels a suspected loss", () => {

@@ -5,8 +5,8 @@
  *
  * Invariant: with a directory, a search ends as complete only after it has copied a replica that
  * calls itself complete, or after every known member has responded. Otherwise it ends with an
- * `IncompleteReason`. The search cannot detect that its source is a stale spare whose writers are
- * unreachable.
+ * `IncompleteReason`. A spare whose writers are unreachable calls itself complete too, but passes
+ * on its doubt (missing-replicas.ts).
  *
  *      ask ──▶ the parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answer the children
  *                          ├─ searching ─▶ wait for a new response
@@ -312,7 +312,7 @@ export class Searches {
     state.phase = "waiting";
     if (known.isUnread === true) state.evidence.add("unread");
     if (known.hasUnreached === true) state.evidence.add("unreached");
-    if (this.#parts.lost.isOrphaned(store, context.now)) state.evidence.add("lost");
+    if (this.#parts.doubts.missing.isOrphaned(store, context.now)) state.evidence.add("lost");
     this.#answerRequesters(state, context);
     this.#start(state, context);
   }
@@ -413,16 +413,32 @@ export class Searches {
     }
   }
 
+  /** Called before this node pulls a store. The response may end this node's doubt. */
+  beforePull(store: string, peer: PeerId, context: InputContext): void {
+    const { missing } = this.#parts.doubts;
+    if (missing.of(store, context.now).length + missing.returned(store).length > 0)
+      this.#send(peer, { type: "syncRequest", store, isChosen: false, gap: "" }, context, true);
+  }
+
+  /** Called before the first answer to a comparison in a session, which the doubts must precede. */
+  onPulled(store: string, peer: PeerId, context: InputContext): void {
+    if (this.#parts.doubts.toTell(store, context.now) === undefined) return;
+    this.#send(peer, this.#ownAnswer(store), context, true);
+  }
+
   /**
    * Handles a member that has opened or closed a store, or that has joined or left while it had the
    * store open.
    */
-  onReplica(store: string, peer: PeerId, isOpen: boolean): void {
+  onReplica(store: string, peer: PeerId, change: "open" | "closed" | "failed"): void {
     const state = this.states.get(store);
     if (state === undefined) return;
-    const { answers } = state;
-    const mayHaveHad = !isOpen && answers.get(peer)?.state !== "searching";
-    if (mayHaveHad && !this.#parts.replicas.isMember(peer)) noteLoss(state, peer);
+    const { replicas, isOffered } = this.#parts;
+    const isOpen = change === "open";
+    const mayHaveHad = !isOpen && state.answers.get(peer)?.state !== "searching";
+    // A member that leaves without a word about its rows has had none, or has a successor.
+    const hadRows = change === "failed" || state.answers.has(peer) || isOffered(store, peer);
+    if (mayHaveHad && hadRows && !replicas.isMember(peer)) noteLoss(state, peer);
     if (mayHaveHad) askAgain(state);
     state.answers.delete(peer);
     state.unanswered.delete(peer);
@@ -534,12 +550,15 @@ export class Searches {
 
   /**
    * A spare can be far behind a writer, so spares are asked only when all replicas in use have
-   * answered that they lack the contents. A new spare may copy any replica.
+   * answered that they lack the contents. Any member whose stores are unknown may be a writer. A new
+   * spare may copy any replica.
    */
   #sourcesOf({ store }: SearchState): readonly PeerId[] {
-    const { replicas, stores } = this.#parts;
-    const used = stores.find(store).store.isSpare === true ? [] : replicas.used(store);
-    return used.length > 0 ? used : replicas.of(store);
+    const { doubts, replicas, stores } = this.#parts;
+    if (stores.find(store).store.isSpare === true) return replicas.of(store);
+    const [writers, { unheard }] = [doubts.writers(store), replicas];
+    if (unheard.length > 0) return [...new Set([...writers, ...unheard])];
+    return writers.length > 0 ? writers : replicas.of(store);
   }
 
   /**
@@ -654,7 +673,7 @@ export class Searches {
   #end(state: SearchState, feared: IncompleteReason | undefined, context: InputContext): void {
     const { store } = state;
     this.closed(store);
-    this.#parts.lost.setOrphaned(store, false, context.now);
+    this.#parts.doubts.missing.onReported(store);
     const search = this.#searchOf(store) as StoreSearch;
     const gap = feared === "lost" && search.hasInherited() ? undefined : feared;
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
@@ -690,10 +709,15 @@ export class Searches {
 
   #answer(store: string, requester: PeerId, { now }: InputContext): SyncResponse {
     const answer = this.#ownAnswer(store);
-    if (answer.state === "complete") return answer;
-    if (this.#suspectsReplica(store, requester))
-      return { ...answer, state: "opening", gap: "lost" };
-    return this.#parts.lost.isOrphaned(store, now) ? { ...answer, gap: "lost" } : answer;
+    const { doubts } = this.#parts;
+    const isComplete = answer.state === "complete";
+    const awaitsSuspect = isComplete
+      ? doubts.suspectedUsers(store).some((peer) => peer !== requester)
+      : this.#suspectsReplica(store, requester);
+    if (awaitsSuspect) return { ...answer, state: "opening", gap: "lost" };
+    return !isComplete && doubts.missing.isOrphaned(store, now)
+      ? { ...answer, gap: "lost" }
+      : answer;
   }
 
   #suspectsReplica(store: string, requester: PeerId): boolean {
@@ -722,8 +746,8 @@ export class Searches {
   }
 
   /**
-   * Sends a message as a datagram. The session is used instead if `isPosted` is set, or if the
-   * session is relayed around a broken link.
+   * Sends a message as a datagram. The session is used instead if `isPosted` is set, if the session
+   * is relayed around a broken link, or if the message names missing replicas, which may not fit.
    */
   #send(
     peer: PeerId,
@@ -731,13 +755,14 @@ export class Searches {
     context: InputContext,
     isPosted = false,
   ): void {
-    const { stores, turn } = this.#parts;
+    const { doubts, stores, turn } = this.#parts;
     const { effects } = context;
     // The clock is sent only if the store is open, because the cluster time of a node starts with
     // its first store.
     const clock = stores.get(body.store) && clockReadingOf(turn(body.store, context));
-    const message = { ...body, clock };
-    if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
+    const missing = body.type === "syncResponse" && doubts.toTell(body.store, context.now);
+    const message = { ...body, clock, ...(missing && { missing }) };
+    if (isPosted || missing || effects.isRelayed?.(peer) === true) effects.post(peer, message);
     else effects.send(peer, message);
   }
 }

@@ -18,7 +18,7 @@ test.for([
   const note = (step: string) => () => log.push(step);
   const succession = {
     fingerprint: () => ({ high: 0, low: facts.includes("equal") ? 0 : 1 }),
-    unreplicated: { accept: note("accept") },
+    unreplicated: { accept: note("accept"), successors: [] },
     pull: note("pull"),
     isPulling: () => !log.includes("pulled"),
     endPull() {},

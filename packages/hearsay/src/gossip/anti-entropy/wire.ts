@@ -20,7 +20,8 @@
  *                                              changeAck  the answer to `changeMulticast`
  *     08 65 09 [store, is chosen, gap]         syncRequest
  *                                                         does the receiver have the contents?
- *     08 65 0a [store, state, rows, gap]       syncResponse
+ *     08 65 0a [store, state, rows, gap, clock, [missing, …]]
+ *                                              syncResponse
  *     08 65 0b [wall, [high, low, …]]          summary    checksums of all shared stores
  *     08 65 0c [store, ticket, high, low]      handOver   the sender is closing its store: does
  *                                                         the receiver have all of its data?
@@ -60,6 +61,7 @@ import type {
   Confirmed,
   Declined,
   HandOver,
+  MissingReplica,
   News,
   Offer,
   SyncRequest,
@@ -116,6 +118,11 @@ const MAX_SUMMARY_LANES = 2048;
  * are more, the writer asks each replica directly.
  */
 export const MAX_SILENT_NAMES = 256;
+/**
+ * The maximum number of unreachable replicas that a sync response names. The receiver's doubt about
+ * the map ends when none of the named replicas can be running.
+ */
+export const MAX_MISSING = 16;
 /** The ticket of a change that needs no confirmation. */
 export const NO_TICKET = 0;
 /** The size of a message's prefix and headers, rounded up. */
@@ -236,6 +243,13 @@ const CLOCK = optional(
   record<ClockReading>({ wallMs: COUNT, ageMs: optional(COUNT), ownMs: optional(COUNT) }, 1),
 );
 
+const MISSING_REPLICA = record<MissingReplica>({
+  name: REPLICA_NAME,
+  address: REPLICA_NAME,
+  ageMs: COUNT,
+  isCovered: bool(),
+});
+
 /** The message types, indexed by their kind minus 1. */
 const TYPES = [
   COMPARISON,
@@ -278,9 +292,10 @@ const TYPES = [
       rows: COUNT,
       gap: text(16),
       clock: CLOCK,
+      missing: optional(list(MISSING_REPLICA, MAX_MISSING)),
     },
     undefined,
-    1,
+    2,
   ),
   channelMessage<Summary>(
     ANTI_ENTROPY_CHANNEL,

@@ -43,6 +43,8 @@ export interface Limit {
 }
 
 export class Deadline {
+  /** Whether the timeout is only the default, so that a transfer in progress may exceed it. */
+  mayPostpone = false;
   readonly #clock: Clock;
   readonly #waits = new LazyMap<PendingWait<boolean>, Limit>();
   #span: { readonly from: Instant; readonly ms: number } | undefined;
@@ -75,8 +77,15 @@ export class Deadline {
   }
 
   /** Starts the timeout of `close`. Only the first call has an effect. */
-  set(timeoutMs: number): void {
+  set(timeoutMs: number, mayPostpone = false): void {
+    if (this.#span === undefined) this.mayPostpone = mayPostpone;
     this.#span ??= { from: this.#clock.now(), ms: timeoutMs };
+    this.#moveDeadlines();
+  }
+
+  /** Moves all cutoffs. */
+  postpone(ms: number): void {
+    this.#span &&= { ...this.#span, from: later(this.#span.from, ms) };
     this.#moveDeadlines();
   }
 

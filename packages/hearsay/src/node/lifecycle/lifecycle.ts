@@ -373,7 +373,9 @@ export class Lifecycle implements ShutdownNode {
       this.#stopReason ||=
         " by the automatic shutdown. To decide yourself when it closes, see docs/production.md#shutdown";
     this.calls
-      .detached(() => this.shutdown.close(timeoutMs, beforeAdapters))
+      .detached(() =>
+        this.shutdown.close(timeoutMs, this.#options.hasDefaultTimeout, beforeAdapters),
+      )
       .catch((error: Error) => this.trouble(error));
     this.#holdProcess();
   }

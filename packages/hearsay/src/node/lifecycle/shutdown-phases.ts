@@ -78,6 +78,7 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
       { step: "handOverMaps", close: UNLIMITED },
     ],
   },
+  { until: "flush", rows: [{ step: "copyMapsAgain", close: UNLIMITED }] },
   // Finish a join in flight, so that a seed that learns of this node also learns of its leave.
   { until: "flush", rows: [{ step: "awaitJoin", close: ROUND_TRIP_MS }] },
   // From this phase until the leave is announced, requests for this node's keys have to wait, so
@@ -103,12 +104,14 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
   },
   // Flush again, because map updates can still commit until the node has left their rings.
   { until: "rings", rows: [{ step: "flushWrites", close: afterRings, leave: RESPONSE_MS }] },
+  { until: "rings", rows: [{ step: "copyMapsAgain", leave: RESPONSE_MS }] },
   { until: "intent", rows: [{ step: "announceIntent", close: UNLIMITED, leave: UNLIMITED }] },
   { until: "leave", rows: [{ step: "announceLeave", close: UNLIMITED, leave: UNLIMITED }] },
   {
     until: "leave",
     rows: [
       { step: "reportMissedSuccessors", close: UNLIMITED, leave: UNLIMITED },
+      { step: "reportUnconfirmed", leave: UNLIMITED },
       { step: "sendLastResponses", close: UNLIMITED, leave: 10_000 },
     ],
   },
@@ -125,6 +128,7 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
   {
     until: "snapshots",
     rows: [
+      { step: "reportUnconfirmed", close: UNLIMITED, stop: UNLIMITED },
       { step: "preventStart", close: UNLIMITED, stop: UNLIMITED },
       // A node that was ready has already withdrawn, in a hook.
       { step: "withdrawFromDiscovery", close: UNLIMITED, stop: UNLIMITED },

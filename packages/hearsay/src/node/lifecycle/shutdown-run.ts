@@ -1,23 +1,18 @@
 /**
  * Tracks one execution of `close`, `leave` or `stop`. Every timeout that a step records appears in
- * one `trouble` error. That error covers only these timeouts: its absence does not prove that
- * another member has this node's data.
+ * one `trouble` error, together with the account of unconfirmed data (account.ts).
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import type { Work } from "../../runtime/calls/work.ts";
-
-/**
- * The number of items that the message of a `trouble` event names during a shutdown. The limit
- * keeps the log line readable, and the error's `received` field lists all items.
- */
-const MAX_NAMED = 20;
+import { listOfItems } from "../../runtime/subsystem/extension.ts";
+import type { Unconfirmed } from "../../runtime/subsystem/subsystem.ts";
 
 export type ShutdownMethod = "close" | "leave" | "stop";
 
 /** What a wait depends on: the program's own work, other members, or this machine. */
-export type Awaited = "program" | "members" | "machine";
+export type Awaited = "program" | "machine" | Unconfirmed["cause"];
 
 export class ShutdownRun {
   /** Resolves with `true` if another member has received this node's leave message. */
@@ -61,21 +56,20 @@ export class ShutdownRun {
   }
 
   timedOut(names: readonly string[], awaited: Awaited = "members"): void {
-    for (const name of names) this.#timedOut.set(name, awaited);
+    for (const name of names) if (!this.#timedOut.has(name)) this.#timedOut.set(name, awaited);
   }
 
   /** An error that names everything that timed out, or `undefined` if nothing did. */
   get trouble(): HearsayError | undefined {
     const all = [...this.#timedOut.keys()];
     if (all.length === 0) return undefined;
-    const more = all.length > MAX_NAMED ? `, and ${all.length - MAX_NAMED} more` : "";
-    const what = `${all.slice(0, MAX_NAMED).join(", ")}${more}`;
     const { timeoutMs, hasLimited } = this.#deadline;
     const limit = hasLimited ? ` (closeTimeoutMs is ${timeoutMs})` : "";
-    const advice = [...new Set(this.#timedOut.values())]
-      .map((awaited) => this.#advice(awaited))
-      .join(". ");
-    const message = `${this.method}() timed out${limit} while waiting for ${what}. ${advice}`;
+    const causes = [...new Set(this.#timedOut.values())];
+    const advice = causes.map((awaited) => this.#advice(awaited)).join(". ");
+    const hasWaited = causes.some((cause) => cause !== "absent" && cause !== "room");
+    const outcome = hasWaited ? `timed out${limit} while waiting for` : "got no confirmation of";
+    const message = `${this.method}() ${outcome} ${listOfItems(all)}. ${advice}`;
     return new HearsayError("ERR_TIMEOUT", message, { received: all });
   }
 
@@ -93,6 +87,10 @@ export class ShutdownRun {
         return `Finish long work sooner${or}; inside a handler, job or hook, call ${this.method}() without await`;
       case "members":
         return `Check that the other members are reachable, and the database if there is one${longer === undefined ? "" : `; if they are only slow, ${longer}`}`;
+      case "absent":
+        return "Another instance may be running, but is unreachable. Check the network, and that the seeds or discovery list only running instances";
+      case "room":
+        return "The other members have no room for the data. Raise their limits on maps, or destroy the maps that you no longer need";
       case "machine":
         return `Check the disk and the load of this machine${or}`;
     }

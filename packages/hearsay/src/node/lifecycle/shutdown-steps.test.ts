@@ -127,7 +127,8 @@ test("maps that ignore their own timeout do not outlast close", async () => {
 test("sessions are flushed to every member, and only the silent member is reported", async () => {
   const open = new Set(["b", "c"]);
   const flush = async (name: string) => (name === "b" ? never() : open.delete(name));
-  const { steps, limit, finish } = setUp({ channels: { unflushed: () => [...open], flush } });
+  const { steps, limit, finish, node } = setUp({ channels: { flush } });
+  Object.assign(node.running, { machine: { unflushed: () => [...open] } });
   expect(await finish(steps.flushSessions(limit))).toEqual([500, ["messages to b"]]);
 });
 

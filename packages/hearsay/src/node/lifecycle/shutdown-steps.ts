@@ -3,13 +3,19 @@
  * limits.
  * @module
  */
-import { MINUTE_MS, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { MapFlush } from "../../cluster/maps/api/maps.ts";
 import { noop } from "../../runtime/noop.ts";
 import { FIRST_JOIN_MS } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
+import {
+  Extension,
+  MAX_EXTENSION_MS,
+  stillTransferringError,
+} from "../../runtime/subsystem/extension.ts";
+import { accountOf } from "./account.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import type { ShutdownRun } from "./shutdown-run.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
@@ -32,6 +38,8 @@ export interface ShutdownContext {
   readonly deadline: Deadline;
   /** Instances that discovery lists, and that did not join in time. */
   readonly missedSuccessors: string[];
+  /** The unconfirmed data that has been reported, so that `stop` does not repeat `leave`. */
+  readonly accounted: Set<string>;
   isClosing(): boolean;
   /** See `CloseHooks.endEach`. */
   endHooks(): Iterable<Work>;
@@ -56,13 +64,6 @@ const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
  * counts as slow.
  */
 const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
-/**
- * The longest total time by which a slow transfer extends `leave`. A limit is needed because the
- * progress may be unrelated traffic.
- */
-const MAX_EXTENSION_MS = MINUTE_MS;
-/** A hand-over sends no bulk data while the replicas compare their contents. */
-const HAND_OVER_PAUSE_MS = 5 * RESPONSE_MS;
 
 /**
  * The steps of one call of `close`, `leave` or `stop`. A step that returns no promise has finished
@@ -83,7 +84,11 @@ export class ShutdownSteps {
   #isSearching = false;
   #sessionsFlushed: Promise<unknown> | undefined;
   #earlyLeave: Promise<void> | undefined;
-  #extendedMs = 0;
+  #leavingEarly: Promise<void> | undefined;
+  readonly #extension = new Extension(
+    (pauseMs) => this.#isMoving(pauseMs),
+    () => this.#prepareForKill(),
+  );
 
   constructor(context: ShutdownContext, run: ShutdownRun) {
     this.#context = context;
@@ -186,11 +191,11 @@ export class ShutdownSteps {
 
   async flushSessions(limit: Limit): Promise<void> {
     const channels = this.#node.subsystems.need("channels");
-    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    const flushes = this.#unflushed.map((member) => channels.flush(member));
     const flushed = Promise.all(flushes);
     if (flushes.length > 0) this.#sessionsFlushed = flushed.catch(noop);
-    if (await this.#deadline.wait(flushed, limit)) return;
-    this.#run.timedOut(channels.unflushed().map((member) => `messages to ${member}`));
+    if (await this.#waitForData(flushed, limit)) return;
+    this.#run.timedOut(this.#unflushed.map((member) => `messages to ${member}`));
   }
 
   /**
@@ -198,20 +203,20 @@ export class ShutdownSteps {
    * messages.
    */
   flushChannels(limit: Limit): Promise<unknown> {
-    return this.#deadline.wait(this.#node.subsystems.need("channels").flushChannels(), limit);
+    return this.#waitForData(this.#node.subsystems.need("channels").flushChannels(), limit);
   }
 
+  /** The account names the maps that this step has not transferred. */
   async flushWrites(limit: Limit, flush: MapFlush = "await"): Promise<void> {
-    const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
-    if (unconfirmed === undefined) return;
+    const flushed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
+    if (flushed === undefined) return;
     const { stalledMs } = this.#deadline;
-    // `flushAll` has its own timeout, after which it returns the names of the unconfirmed maps.
-    const isDone = await this.#deadline.wait(unconfirmed, this.#deadline.limit("snapshots"));
-    const names = isDone ? await unconfirmed : ["the latest writes to maps"];
+    // `flushAll` has its own timeout.
+    if (!(await this.#deadline.wait(flushed, this.#deadline.limit("snapshots"))))
+      return this.#run.timedOut(["the latest writes to maps"]);
     // Retry if a stall of this process has used up the timeout of `flushAll`.
     const hasTime = this.#deadline.stalledMs > stalledMs && this.#deadline.leftMs(limit) > 0;
-    if (names.length > 0 && hasTime) return this.flushWrites(limit, flush);
-    this.#run.timedOut(names);
+    if (!(await flushed) && hasTime) return this.flushWrites(limit, flush);
   }
 
   /** Like `flushWrites`, but continues beyond the limit while a slow transfer makes progress. */
@@ -219,12 +224,8 @@ export class ShutdownSteps {
     const { maps } = this.#node.subsystems;
     if (maps === undefined) return;
     // Start with the longest timeout, because a hand-over can be shortened but not resumed.
-    const unconfirmed = maps.flushAll(this.#deadline.leftMs(limit) + MAX_EXTENSION_MS, "await");
-    if (await this.#waitForData(unconfirmed, limit)) return this.#run.timedOut(await unconfirmed);
-    const names = await maps.flushAll(0, "await");
-    // Prefer the result of the first call, which also names the maps that failed early.
-    const isDone = await this.#deadline.wait(unconfirmed, limit);
-    this.#run.timedOut(isDone ? await unconfirmed : names);
+    const flushed = maps.flushAll(this.#deadline.leftMs(limit) + MAX_EXTENSION_MS, "await");
+    if (!(await this.#waitForData(flushed, limit))) await this.flushWrites(limit);
   }
 
   /**
@@ -233,7 +234,9 @@ export class ShutdownSteps {
    */
   async handOverMaps(limit: Limit): Promise<void> {
     const { maps, readiness } = this.#node.subsystems;
-    const flushed = this.flushWrites(limit);
+    const flushed = this.#deadline.mayPostpone
+      ? this.flushWritesWhileSending(limit)
+      : this.flushWrites(limit);
     if (!this.#isSearching) {
       await Promise.race([flushed, readiness.successorOverdue]);
       if (await this.#deadline.wait(flushed, this.#deadline.limit("flush", LATE_FLUSH_MS)))
@@ -241,14 +244,27 @@ export class ShutdownSteps {
     }
     flushed.catch(noop);
     if (!this.#isSearching && maps?.lacksSuccessor !== true) return flushed;
-    const { membership } = this.#node.need();
-    const others = membership.members().filter(({ state }) => state !== "dead");
     await this.#leaveRingsEarly();
     await Promise.all([flushed, this.#isSearching && this.#finishSearch(limit)]);
-    // Report the members that were declared dead during the wait, because that ends a hand-over
-    // without an error.
-    const dead = others.filter(({ name }) => membership.member(name)?.state === "dead");
-    if (!this.#hasFormedPeer) this.#run.timedOut(dead.map(({ name }) => `an answer from ${name}`));
+  }
+
+  /** The rings do not wait for slow second copies, because no data is at risk without a crash. */
+  async copyMapsAgain(limit: Limit): Promise<void> {
+    const copied = this.#node.subsystems.maps?.copyAgain(this.#deadline.leftMs(limit));
+    if (copied === undefined) return;
+    if (this.#run.method === "close") {
+      if (await this.#deadline.wait(copied, this.#deadline.limit("flush", ROUND_TRIP_MS))) return;
+      await this.#leaveRingsEarly();
+    }
+    await this.#deadline.wait(copied, limit);
+  }
+
+  reportUnconfirmed(): void {
+    const { accounted, clock } = this.#context;
+    for (const { what, cause } of accountOf(this.#node, clock.now())) {
+      if (!accounted.has(what)) this.#run.timedOut([what], cause);
+      accounted.add(what);
+    }
   }
 
   flushEarlierWrites(limit: Limit): Promise<void> {
@@ -289,7 +305,7 @@ export class ShutdownSteps {
     // The last member of a ring notifies all other nodes that the ring has ended, so flush those
     // messages.
     const channels = this.#node.subsystems.need("channels");
-    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    const flushes = this.#unflushed.map((member) => channels.flush(member));
     await this.#deadline.wait(
       Promise.all(flushes),
       this.#deadline.limit("lastMessages", ROUND_TRIP_MS),
@@ -345,20 +361,46 @@ export class ShutdownSteps {
     return this.#node.running?.membership.livingPeers().some((one) => !one.isForming) === true;
   }
 
-  /** Returns more time for a wait of `leave`, if data is still crossing a slow line. */
-  #extend(): Limit | undefined {
-    const mayExtend = !this.#context.isClosing() && this.#run.method === "leave";
-    if (!mayExtend || this.#extendedMs >= MAX_EXTENSION_MS) return undefined;
+  /** Maps are not awaited here, because their confirmations show what has arrived. */
+  get #unflushed(): string[] {
+    const { machine, antiEntropy } = this.#node.running ?? {};
+    return machine?.unflushed(antiEntropy) ?? [];
+  }
+
+  #isMoving(pauseMs: number): boolean {
+    const { machine, antiEntropy, pubSub } = this.#node.running ?? {};
     const now = this.#context.clock.now();
-    const pauseMs = this.#extendedMs === 0 ? RESPONSE_MS : HAND_OVER_PAUSE_MS;
-    if (this.#node.running?.machine.isSendingSlowly(now, pauseMs) !== true) return undefined;
-    if (this.#extendedMs === 0 && !this.isLeaveKnown) this.#announceDrain();
-    this.#extendedMs += RESPONSE_MS;
-    return this.#deadline.limit("rings", RESPONSE_MS);
+    if (machine?.isSendingSlowly(now, pauseMs) === true) return true;
+    return pubSub?.hasSlowReaders === true || antiEntropy?.isHandingOverMany(now) === true;
+  }
+
+  #prepareForKill(): void {
+    if (this.#run.method === "leave") return this.isLeaveKnown ? undefined : this.#announceDrain();
+    const { maps, topics } = this.#node.subsystems;
+    this.#leaveRingsEarly().catch(noop);
+    maps?.saveEarly();
+    const ofMaps = maps?.unconfirmed(true).map(({ what }) => what) ?? [];
+    const ofTopics = topics?.publications.isFlushing === true ? topics.unconfirmed() : [];
+    const ofSessions = this.#unflushed.map((member) => `messages to ${member}`);
+    const all = [...new Set([...ofMaps, ...ofTopics, ...ofSessions])];
+    if (all.length > 0) this.#node.trouble(stillTransferringError(all));
+  }
+
+  /** Returns more time for a wait whose limit has passed, if data is still moving. */
+  #extend(limit: Limit): Limit | undefined {
+    const deadline = this.#deadline;
+    if (this.#run.method === "leave") {
+      const ms = this.#context.isClosing() ? 0 : this.#extension.next();
+      return ms === 0 ? undefined : deadline.limit("rings", ms);
+    }
+    // Only the main flush of `close` continues. A concurrent wait may have moved its cutoff already.
+    if (!deadline.mayPostpone || limit.at !== NEVER) return undefined;
+    if (deadline.leftMs(limit) === 0) deadline.postpone(this.#extension.next());
+    return deadline.leftMs(limit) === 0 ? undefined : limit;
   }
 
   async #waitForData(sent: Promise<unknown>, first: Limit): Promise<boolean> {
-    for (let limit: Limit | undefined = first; limit !== undefined; limit = this.#extend()) {
+    for (let limit: Limit | undefined = first; limit !== undefined; limit = this.#extend(limit)) {
       if (await this.#deadline.wait(sent, limit)) return true;
     }
     return false;
@@ -371,7 +413,11 @@ export class ShutdownSteps {
     this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
   }
 
-  async #leaveRingsEarly(): Promise<void> {
+  #leaveRingsEarly(): Promise<void> {
+    return (this.#leavingEarly ??= this.#releaseKeysAndRings());
+  }
+
+  async #releaseKeysAndRings(): Promise<void> {
     this.giveUpKeys();
     await this.awaitHandlers(this.#deadline.limit("flush", ROUND_TRIP_MS));
     this.#announceDrain();

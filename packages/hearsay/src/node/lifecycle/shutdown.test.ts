@@ -74,12 +74,13 @@ function stubCalls(clock: Transcript, { takesMs, fails }: Scene) {
     handlers.add(handler);
     void ended.then(() => handlers.delete(handler));
   };
-  const flushMaps = (ms: number, how: string) =>
-    Promise.race([
-      call(`maps (${how}, ${ms} ms)`).then(() => []),
-      sleep(ms).then(() => ["map writes"]),
-    ]);
-  return { call, work, handlers, startHandler, flushMaps, note: clock.note };
+  const maps = { isConfirmed: true };
+  const flushMaps = async (ms: number, how: string) =>
+    (maps.isConfirmed = await Promise.race([
+      call(`maps (${how}, ${ms} ms)`),
+      sleep(ms).then(() => false),
+    ]));
+  return { call, work, handlers, startHandler, maps, flushMaps, note: clock.note };
 }
 
 function stubSubsystems(calls: ReturnType<typeof stubCalls>, hasLease: boolean) {
@@ -105,11 +106,22 @@ function stubSubsystems(calls: ReturnType<typeof stubCalls>, hasLease: boolean) 
     locks: { endAll: () => [work("lock")] },
     rings: { leave: giveUpKeys, rowTicks: { endAll: () => [work("tick")] } },
     aggregates: { leave: () => note("leave aggregates") },
-    topics: { flush: () => call("topics"), unconfirmed: () => ["publications"] },
-    maps: { hasDataInMemory: true, flushAll: calls.flushMaps, save: () => call("save") },
+    topics: {
+      flush: () => call("topics"),
+      unconfirmed: () => ["publications"],
+      unreceived: () => [],
+      publications: { isFlushing: true },
+    },
+    maps: {
+      hasDataInMemory: true,
+      flushAll: calls.flushMaps,
+      copyAgain: () => call("second copies"),
+      unconfirmed: () => (calls.maps.isConfirmed ? [] : [{ what: "map writes", cause: "members" }]),
+      saveEarly: () => note("save early"),
+      save: () => call("save"),
+    },
     channels: {
       names: ["c"],
-      unflushed: () => ["b"],
       flush: () => call("sessions"),
       flushChannels: () => call("channels"),
       closeAll: () => call("close channels"),
@@ -135,7 +147,13 @@ function play(
   const { call, note } = calls;
   const running = {
     serf: {},
-    machine: { isSendingSlowly: () => clock.now() < (scene.sendsUntil ?? 0) },
+    machine: {
+      isSendingSlowly: () => clock.now() < (scene.sendsUntil ?? 0),
+      unflushed: () => ["b"],
+    },
+    agreement: {
+      cluster: { instances: {}, seeds: {}, silentSeeds: [], failedSince: () => [] },
+    },
     membership: { memberCount, members: () => [], gone: () => [], livingPeers: () => [] },
     seeds: {
       discovery: {
@@ -197,6 +215,23 @@ describe.each(["close", "leave", "stop"] as const)("%s", (method) => {
       parts.push(`# ${title}\n${await play(scene, (shutdown) => shutdown[method](8000))}`);
     await expect(parts.join("\n")).toMatchFileSnapshot(`transcripts/${method}.txt`);
   });
+});
+
+test("the default timeout yields to moving data, after the node has prepared for a kill", async () => {
+  const scene = { ...slow(/topics/u, 9000), sendsUntil: 9020 };
+  const transcript = await play(scene, (shutdown) => shutdown.close(8000, true));
+  expect(transcript).toMatch(/^6000: give up keys, .*save early, timed out: .*"publications"/mu);
+  expect(transcript).toMatch(/^6010: .*leave rings$/mu);
+  expect(transcript).toMatch(/^9020: second copies/mu);
+});
+
+test.for([
+  [Infinity, 66_000],
+  [7500, 8000],
+] as const)("data that moves until %d ms holds up close until %d ms", async ([sendsUntil, at]) => {
+  const scene = { ...slow(/topics/u, Infinity), sendsUntil };
+  const transcript = await play(scene, (shutdown) => shutdown.close(8000, true));
+  expect(transcript).toMatch(new RegExp(`^${at}: second copies`, "mu"));
 });
 
 test("another timeout of close scales all limits", async () => {

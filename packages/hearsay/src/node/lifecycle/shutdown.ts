@@ -37,6 +37,7 @@ export class Shutdown {
       clock,
       deadline: this.#deadline,
       missedSuccessors: [],
+      accounted: new Set(),
       isClosing: () => this.#closing !== undefined,
       endHooks: () => this.hooks.endEach(this.#beforeAdapters),
     };
@@ -70,9 +71,16 @@ export class Shutdown {
     return this.#drain.unfinished;
   }
 
-  /** @param beforeAdapters see `CloseHooks.endEach` */
-  async close(timeoutMs: number, beforeAdapters?: () => Promise<void>): Promise<void> {
-    this.#deadline.set(timeoutMs);
+  /**
+   * @param isDefault whether neither the program nor its platform has set the timeout
+   * @param beforeAdapters see `CloseHooks.endEach`
+   */
+  async close(
+    timeoutMs: number,
+    isDefault = false,
+    beforeAdapters?: () => Promise<void>,
+  ): Promise<void> {
+    this.#deadline.set(timeoutMs, isDefault);
     if (this.#final !== undefined || this.#node.running === undefined) return this.stop();
     this.#beforeAdapters = beforeAdapters;
     await this.#end("close").outcome;

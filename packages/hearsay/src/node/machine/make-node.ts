@@ -11,7 +11,7 @@ import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../gossip/detection/in
 import { Exits } from "../../gossip/exits/protocol/index.ts";
 import { Directory } from "../../cluster/directory/index.ts";
 import { LivingMembers, SECOND_MS } from "../../core/kernel/index.ts";
-import type { HearsayError, Incarnation, Tenant } from "../../core/kernel/index.ts";
+import type { Address, HearsayError, Incarnation, Tenant } from "../../core/kernel/index.ts";
 import { areSerfs, Membership } from "../../gossip/swim/index.ts";
 import { Messaging } from "../../gossip/messaging/index.ts";
 import { Speakers } from "../../gossip/overlay/index.ts";
@@ -20,6 +20,7 @@ import { Requests } from "../../cluster/requests/protocol/index.ts";
 import { SerfLayer } from "../../gossip/serf/protocol/index.ts";
 import { STATE_CHANNEL, ThreeWayExchange } from "../../gossip/scuttlebutt/protocol/index.ts";
 import { BroadcastTenants } from "../../cluster/topics/api/broadcast-tenants.ts";
+import { mayRunApart } from "./absence.ts";
 import { ReplicaProtocol, mapMachine } from "../../gossip/maps/protocol/index.ts";
 import { DurableProtocol } from "../../coordination/database/protocol/index.ts";
 import { UpdatesProtocol } from "../../coordination/updates/protocol/index.ts";
@@ -144,8 +145,10 @@ export function makeNode(
   if (pubSub !== undefined) all.push(pubSub);
   if (serf !== undefined) all.push(serf);
   if (averaging !== undefined) all.push(averaging);
+  const mayRun = (member: string, at: string): boolean =>
+    mayRunApart(agreement.cluster, member, at as Address);
   const antiEntropy =
-    configs.maps && mapMachine({ ...context, directory }, configs.maps, datagramBytes);
+    configs.maps && mapMachine({ ...context, directory, mayRun }, configs.maps, datagramBytes);
   if (antiEntropy !== undefined) all.push(antiEntropy);
   const requests =
     blueprint.requests &&
@@ -180,7 +183,7 @@ export function makeNode(
   const channels = new Channels(peers, members);
   const { probeIntervalMs } = configs.membership;
   const { hasExternalWork, hasDatabase, databaseSchema: schema } = blueprint;
-  const agreement = new AgreementProtocol({
+  const agreement: AgreementProtocol = new AgreementProtocol({
     name,
     address: blueprint.address,
     peers,

@@ -220,7 +220,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   /**
    * The timeout of `close()`, in milliseconds. Handlers, jobs and adapters get 5/8 of this time.
    * Keep it shorter than the grace period after which your platform kills the process.
-   * @default 8000; on Fly.io, 4500
+   * @default 8000, and up to a minute more while data is moving; on Fly.io, 4500
    */
   readonly closeTimeoutMs?: number;
   /**

@@ -82,6 +82,8 @@ export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNetworkO
   readonly zoneTag: string | false | undefined;
   readonly aloneAfterMs: number;
   readonly closeTimeoutMs: number;
+  /** Whether neither the program nor its platform has set `closeTimeoutMs`. */
+  readonly hasDefaultTimeout: boolean;
   readonly closeOnSignals: boolean | undefined;
   readonly degradation?: boolean | undefined;
   readonly externalWork: boolean | undefined;
@@ -152,6 +154,7 @@ export function resolveNodeOptions<Metadata = unknown>(
     degradation: options.degradation,
     externalWork: options.externalWork,
     closeTimeoutMs: options.closeTimeoutMs,
+    hasDefaultTimeout: given.closeTimeoutMs === undefined,
     closeOnSignals: options.closeOnSignals,
   };
 }

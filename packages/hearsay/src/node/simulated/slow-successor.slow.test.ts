@@ -165,7 +165,7 @@ test.for([3, 6, 10])(
       next.map("m");
       await scene.block(next, ms, 60_000);
       await old.close();
-      expect(troubles).toEqual([expect.stringMatching(/^ERR_TIMEOUT.*an answer from new/u)]);
+      expect(troubles).toEqual([expect.stringMatching(/^ERR_TIMEOUT.* "m"/u)]);
     }),
 );
 

@@ -10,23 +10,23 @@ import type { Clock } from "../../runtime/host/clock.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 /**
- * @param hasSeeds whether the node has the option `seeds`. With discovery, the node itself becomes
- * ready only after the wait.
+ * @param mayBeSeed whether the node has no discovery. With discovery, the node itself becomes ready
+ * only after the wait.
  */
 export function makeMapSeeds(
   host: NodeSubsystemHost,
   clock: Clock,
   readiness: Pick<Readiness, "by">,
-  hasSeeds: boolean,
+  mayBeSeed: boolean,
 ): MapSeeds {
   const isOwnSeed = (): boolean => {
     const { agreement, machine } = host.need();
     // The only seed may have reached itself under an address that it does not advertise.
-    return agreement.seeds.has(machine.address) || (hasSeeds && readiness.by === "first");
+    return agreement.seeds.has(machine.address) || (mayBeSeed && readiness.by === "first");
   };
   return {
     awaitsCall: () =>
-      hasSeeds &&
+      mayBeSeed &&
       host.running?.agreement.seeds.mapsAwaitCall(readiness.by === "joined", clock.now()) ===
         true &&
       isOwnSeed(),

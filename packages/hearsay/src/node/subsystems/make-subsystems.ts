@@ -18,6 +18,7 @@ import { StrandedCalls } from "../../coordination/updates/api/stranded-calls.ts"
 import { withinHeap } from "../../gossip/maps/api/map-options.ts";
 import type { ResolvedMaps } from "../../gossip/maps/api/map-options.ts";
 import { UPDATE_REQUESTS } from "../../cluster/requests/protocol/index.ts";
+import { absentSinceOf } from "./absent-instances.ts";
 import { makeMapHost } from "./make-map-host.ts";
 import { makeMapSeeds } from "./make-map-seeds.ts";
 import { NodeState } from "../../gossip/scuttlebutt/api/node-state.ts";
@@ -203,11 +204,12 @@ function makeMaps(
         soon: ports.clock.soon?.bind(ports.clock),
       }),
     separated: (store) => separatedReplicas(host.need(), store, ports.clock.now()),
+    isAnyAbsent: () => absentSinceOf(host, readiness, ports.clock.now()) < Infinity,
     pulling: (name, members) => sizeLimits.called({ feature: "export", name, members }),
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,
-    seeds: makeMapSeeds(host, ports.clock, readiness, seeds.length > 0 && !discovery),
+    seeds: makeMapSeeds(host, ports.clock, readiness, !discovery),
     trouble: (error) => host.trouble(error),
     ready: (map, from) => host.emit({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {

@@ -5,6 +5,14 @@
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { Capacity } from "./capacity.ts";
 
+/** Data that no other member has confirmed. */
+export interface Unconfirmed {
+  /** Names the data, such as `the latest writes to "orders"`. */
+  readonly what: string;
+  /** The members were too slow or had no room, or an instance that may be running is absent. */
+  readonly cause: "members" | "room" | "absent";
+}
+
 export interface Subsystem {
   /** Called when the node has started. From then on, commands reach the machine. */
   start(): void;

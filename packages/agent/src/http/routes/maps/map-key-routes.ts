@@ -173,6 +173,9 @@ function writingRoutes(node: MapNode): readonly Route[] {
   ];
 }
 
+const NEEDS_POLICY =
+  "add, take and conditional writes need a database or a policy. Start every agent with one of: --durable-map NAME, which needs --database, and a commit for each call; --map-policy majority, which rejects calls without a majority of the agents; --map-policy all, which always answers, but a crash or a partition can lose updates and repeat numbers, so take refuses it. For one map, pass ?policy= or --policy instead";
+
 function addingRoute(node: MapNode): Route {
   return writingRoute({
     method: "POST",
@@ -275,6 +278,8 @@ function checkComparable(key: string, value: unknown): void {
  * reported as a 409, not as a server error.
  */
 function refusedByOwner(error: unknown): never {
+  if (error instanceof HearsayError && error.code === "ERR_OPTION" && error.option === "policy")
+    throw new HearsayError("ERR_OPTION", NEEDS_POLICY, { option: "policy", cause: error });
   const isRefusal = error instanceof HearsayError && error.code === "ERR_HANDLER";
   throw isRefusal ? new ApiError("ERR_NOT_UPDATED", error.message) : error;
 }

@@ -145,11 +145,6 @@ export class NodeChannels implements Subsystem {
     });
   }
 
-  /** Returns the members that have not acknowledged everything that was sent in their sessions. */
-  unflushed(): string[] {
-    return this.#dependencies.host.running?.machine.unflushed() ?? [];
-  }
-
   start(): void {
     for (const name of this.#open.keys()) this.#command({ type: "open", name });
     const wake = (): void => {

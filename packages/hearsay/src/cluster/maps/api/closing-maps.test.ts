@@ -35,14 +35,18 @@ test.each([
   { isExclusive: true, options: { keepSnapshot: true }, isKept: true },
   { isExclusive: false, options: {}, isKept: true },
 ])(
-  "a successor has the last write when close resolves: %j",
+  "a successor has the last write when close resolves, and the spare leaves later: %j",
   async ({ isExclusive, options, isKept }) => {
     const { cluster, a, b, files, troubles } = await savedMap(isExclusive);
+    const c = await cluster.launch({ name: "c", seeds: ["a"] });
     await cluster.run(async () => {
-      await b.map("m").ready();
+      await Promise.all([b.map("m").ready(), c.map("m").ready()]);
       void a.map("m").set("last", 2);
       await a.map("m").close(options);
-      expect([b.map("m").get("last"), files.has("m"), troubles]).toEqual([2, isKept, []]);
+      expect([b, c].map((node) => node.map("m").get("last"))).toContain(2);
+      expect(files.has("m")).toBe(true);
+      await cluster.sleep("11s");
+      expect([b.map("m").view().holders, files.has("m"), troubles]).toEqual([["c"], isKept, []]);
     });
   },
 );
@@ -75,7 +79,7 @@ test.each([false, true])(
   },
 );
 
-test("a silent replica is no successor: the node reports that, and saves the map", async () => {
+test("a silent replica is no successor: the map stays, and is saved", async () => {
   const { cluster, a, b, files, troubles } = await savedMap();
   await cluster.run(async () => {
     await b.map("m").ready();
@@ -87,7 +91,7 @@ test("a silent replica is no successor: the node reports that, and saves the map
       .catch((error: unknown) => error);
     await a.map("m").close();
     expect(await write).toMatchObject({ code: "ERR_STATE" });
-    expect(troubles).toEqual(["ERR_TIMEOUT"]);
+    expect(troubles).toEqual([]);
     expect(files.get("m")?.length).toBeGreaterThan(before?.length ?? Infinity);
   });
 });

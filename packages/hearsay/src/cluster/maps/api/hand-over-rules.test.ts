@@ -10,15 +10,17 @@ const OPEN = new Map([["m", {}]]);
 
 function setUp() {
   const clock = new SteppedClock();
-  const unreplicated = { successor: undefined as string | undefined, hasRecentWrite: () => true };
+  const unreplicated = { successors: [] as readonly string[], hasRecentWrite: () => true };
   const store = {
     hasContents: true,
+    index: { tree: { size: 1 } },
     hasReplicas: false,
     copies: { isEnding: false, unreplicated },
   };
   const snapshots = { isExclusive: true, ...methodSpies("discardVotes", "isNeeded", "scan") };
   const host = {
-    ...methodSpies("command", "wallMs"),
+    ...methodSpies("command", "wallMs", "isImporting"),
+    now: () => clock.now(),
     after: clock.after,
     nextTurn: clock.afterIo,
     store: () => store,
@@ -38,9 +40,9 @@ function setUp() {
   const ports = {
     host,
     readiness: {} as { successorSearch?: Promise<void> },
-    ...methodSpies("trouble"),
+    ...methodSpies("trouble", "isAnyAbsent"),
   };
-  const spares = methodSpies("has", "keep", "forget");
+  const spares = methodSpies("has", "keep", "forget", "hasRoomFor");
   const closing = new ClosingMaps(
     ports as never,
     hosted as never,
@@ -90,7 +92,7 @@ function setUp() {
   };
 }
 
-test("a shutdown hands over open, draining and lent replicas, but reports only open maps", async () => {
+test("a shutdown hands over open, draining and lent replicas, and accounts for each", async () => {
   const { closing, replica, sent, answer } = setUp();
   replica("m");
   replica("draining", { use: "draining" });
@@ -101,7 +103,10 @@ test("a shutdown hands over open, draining and lent replicas, but reports only o
     ["m", "draining", "lent"].map((store) => ({ store, silentMs: 70, copyingMs: 70 })),
   );
   await answer(TIMEOUT);
-  expect(await failed).toEqual(["m"]);
+  expect(await failed).toEqual(["m", "draining", "lent"]);
+  expect(closing.unconfirmed(OPEN, false).map(({ cause }) => cause)).toEqual(
+    Array(3).fill("members"),
+  );
 });
 
 test("before a hand-over, gathered writes are sent and the replica stops confirming", () => {
@@ -132,14 +137,22 @@ test("the failure of an early hand-over is reported once", async () => {
   expect(await closing.all(new Map(), 1)).toEqual([]);
 });
 
+test("a late confirmation takes a map off the account", async () => {
+  const { closing, store, answer } = setUp();
+  closing.beginAll(OPEN);
+  await answer(TIMEOUT);
+  store.copies.unreplicated.successors = ["b"];
+  expect(closing.unconfirmed(OPEN, true)).toEqual([]);
+});
+
 test("a drain is repeated only after it has ended, and while a map lacks a successor", async () => {
   const { closing, store, sent, answer } = setUp();
-  for (const [successor, count] of [
-    ["b", 1],
-    ["b", 0],
-    [undefined, 1],
+  for (const [successors, count] of [
+    [["b"], 1],
+    [["b"], 0],
+    [[], 1],
   ] as const) {
-    store.copies.unreplicated.successor = successor;
+    store.copies.unreplicated.successors = successors;
     closing.drain(OPEN);
     closing.drain(OPEN);
     expect(sent("handOver")).toHaveLength(count);

@@ -52,6 +52,7 @@ test("held maps are removed with their snapshots only when they are empty and op
     for (const node of [one, two]) node.on("mapReady", ({ map }) => reopened.push(map));
     await cluster.sleep("8s");
     expect([namesAt(one), namesAt(two), reopened]).toEqual([kept, kept, []]);
+    await cluster.sleep("10s");
     expect(await one.hasMap("emptied")).toBe(false);
     await app.map("emptied").set("k", 2, { copies: 2 });
   });
@@ -79,6 +80,7 @@ test("closeUnused spares maps that are asked for, written, watched or have a pol
   });
   await cluster.run(async () => {
     const written = node.map("written");
+    await written.ready();
     node.map("unused");
     node.map("watched").watch(() => {});
     node.map("policy", { policy: "majority" });

@@ -20,7 +20,7 @@ test("a full disk is one trouble, however many maps it hits", async () => {
   const troubles = troublesOf(a);
   cluster.disk(a).isFull = true;
   for (const name of ["flags", "routes"]) await cluster.run(() => a.map(name).set("k", 1));
-  await cluster.sleep("2s");
+  await cluster.sleep("5s");
   const report = /^ERR_SNAPSHOT: .* cannot be written.*ENOSPC.*2 maps: flags, routes$/u;
   expect(troubles).toEqual([expect.stringMatching(report)]);
   expect((await cluster.run(() => a.examine())).snapshots).toHaveLength(2);
@@ -40,7 +40,7 @@ test("with holdAll, the maps of a disk are opened as soon as it can be read", as
   await cluster.sleep("1s");
   expect(a.maps()).toEqual([]);
   cluster.disk(a).mend();
-  await cluster.sleep("1s");
+  await cluster.sleep("3s");
   expect(a.maps()).toMatchObject([{ name: "flags", keys: 1 }]);
 });
 

@@ -12,7 +12,7 @@ function catchingUp(replicas: Record<string, "writer" | "spare">, arrivingUntil 
   const host = {
     store: () => store,
     replicasOf: () => Object.keys(replicas),
-    usedReplicasOf: () => Object.keys(replicas).filter((name) => replicas[name] === "writer"),
+    writersOf: () => Object.keys(replicas).filter((name) => replicas[name] === "writer"),
     declareIdle: () => {},
     now: () => now,
     after: (ms: number, run: () => void) => (timer = { at: now + ms, run }),

@@ -24,25 +24,31 @@ interface Round {
 }
 
 /**
- * Calls back when the store has the rows of the other replicas. As in a search, a silent replica that
+ * Calls back when the store has the rows of the other replicas, or has closed. The replicas named in
+ * `first` are preferred. As in a search, a silent replica that
  * a program uses is awaited until it is declared dead. Other spares are asked too, because a program
  * may have just taken one over, but a silent spare gets only a second. If a writer leaves or closes
  * the map before it has answered, its rows are with a successor, so the replicas are asked again.
  */
-export function catchUpSpare(host: NodeMapHost, name: string, done: () => void): void {
+export function catchUpSpare(
+  host: NodeMapHost,
+  name: string,
+  done: () => void,
+  first: readonly string[] = [],
+): void {
   const store = host.store(name);
-  if (store === undefined || host.replicasOf(name).length === 0) return done();
-  let { pulls, writers, activeAt } = ask(host, name);
+  let { pulls, writers, activeAt } = ask(host, name, first);
+  if (store === undefined || pulls.size === 0) return done();
   // Until the store has caught up, the searches of other nodes must treat it as a spare.
   host.declareIdle(name, true);
   const poll = (waitMs: number): void => {
     const isOpen = host.store(name) === store;
-    const used = host.usedReplicasOf(name);
+    const used = host.writersOf(name);
     if (writers.some((writer) => pulls.has(writer) && !used.includes(writer)))
-      ({ pulls, writers, activeAt } = ask(host, name));
+      ({ pulls, writers, activeAt } = ask(host, name, first));
     const now = host.now();
     if (store.transfer.mayGoOn(now)) activeAt = now;
-    const awaited = now - activeAt < RESPONSE_MS ? host.replicasOf(name) : used;
+    const awaited = now - activeAt < RESPONSE_MS ? [...host.replicasOf(name), ...used] : used;
     for (const [source, pull] of pulls) {
       if (isOpen && awaited.includes(source) && !store.isReportedFull) pull.advance(store);
       else pulls.delete(source);
@@ -51,14 +57,15 @@ export function catchUpSpare(host: NodeMapHost, name: string, done: () => void):
     if (pulls.size > 0)
       return void host.after(waitMs, () => poll(Math.min(2 * waitMs, LONGEST_POLL_MS)));
     if (host.store(name)?.isSpare !== true) host.declareIdle(name, false);
-    if (isOpen) done();
+    done();
   };
   poll(1);
 }
 
-function ask(host: NodeMapHost, name: string): Round {
-  const writers = host.usedReplicasOf(name);
-  const sources = [...new Set([...writers, ...host.replicasOf(name)])].slice(0, SOURCES);
+function ask(host: NodeMapHost, name: string, first: readonly string[]): Round {
+  const writers = host.writersOf(name);
+  const all = new Set([...writers, ...host.replicasOf(name)]);
+  const sources = [...new Set([...first.filter((one) => all.has(one)), ...all])].slice(0, SOURCES);
   const pulls = new Map(sources.map((source) => [source, new Pull(host, name, source)]));
   return { pulls, writers, activeAt: host.now() };
 }

@@ -51,21 +51,21 @@ test.each([true, false])(
 );
 
 describe("close keeps the snapshot", () => {
-  test("and reports it, if no other node confirms the last write", () =>
+  test("and the rows, if no other node confirms the last write", () =>
     withPair(async ({ cluster, a, troubles }) => {
       cluster.partition(["a"], ["b"]);
       await a.map("m").set("k", 2);
       await a.map("m").close();
-      expect(troubles).toEqual([expect.stringContaining('latest writes to "m"')]);
+      expect(troubles).toEqual([]);
       await a.map("m").ready();
       expect(a.map("m").get("k")).toBe(2);
     }));
 
-  test("of the holder that closes last", () =>
+  test("of both replicas, if they close in turn", () =>
     withPair(async ({ a, b, hasSnapshot, troubles }) => {
       await a.map("m").close();
       await b.map("m").close();
-      expect([hasSnapshot(a), hasSnapshot(b), troubles]).toEqual([false, true, []]);
+      expect([hasSnapshot(a), hasSnapshot(b), troubles]).toEqual([true, true, []]);
     }));
 
   test("of holders that close at the same time", () =>

@@ -227,7 +227,7 @@ test("ready() of a map that waits for a quorum rejects when its node leaves", as
     const outcome = open(a)
       .ready()
       .catch(({ code }) => code);
-    await cluster.sleep("2s");
+    await cluster.sleep("4s");
     await a.leave();
     expect(await outcome).toBe("ERR_STATE");
   });

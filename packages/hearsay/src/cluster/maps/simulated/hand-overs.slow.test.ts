@@ -83,16 +83,16 @@ describe.each([1, 2, 3])("during a newcomer's first copy, seed %i", (seed) => {
     }));
 });
 
-describe("a holder does not wait for a newcomer", () => {
-  test("if a complete holder stays", () =>
+describe("a closing holder and a newcomer", () => {
+  test("the newcomer becomes the second copy if one complete holder stays", () =>
     play(1, async (stage) => {
       const [newcomer, old] = await duringCopy(stage, 2);
       await old.close();
-      expect(newcomer.map("m").size).toBeLessThan(KEYS);
+      expect(newcomer.map("m").size).toBe(KEYS);
       expect([await sizeWhenReady(newcomer), stage.troubles]).toEqual([KEYS, []]);
     }));
 
-  test("that ends too", () =>
+  test("the holder does not wait if the newcomer ends too", () =>
     play(1, async (stage) => {
       const nodes = await duringCopy(stage);
       const since = stage.cluster.now();
@@ -182,7 +182,7 @@ describe("holders that are cut off for so long that they take the others for dea
     [1, true],
     [2, true],
     [2, false],
-  ])("%i of them, report it if they have written: %s", (count, writes) =>
+  ])("%i of them, report their maps, whether they have written (%s) or not", (count, writes) =>
     play(1, async ({ cluster, launch, troubles }) => {
       const nodes = [
         await launch("a"),
@@ -198,7 +198,7 @@ describe("holders that are cut off for so long that they take the others for dea
       await cluster.sleep("1m");
       await Promise.all(nodes.slice(0, count).map((node) => node.close()));
       const reported = troubles.filter((one) => one.includes('"m"'));
-      expect(reported).toEqual(writes ? [expect.stringMatching(/^a ERR_TIMEOUT/u)] : []);
+      expect(reported).toEqual(Array(count).fill(expect.stringMatching(/^[ab] ERR_TIMEOUT/u)));
     }),
   );
 });

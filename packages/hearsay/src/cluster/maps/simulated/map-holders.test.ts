@@ -78,6 +78,7 @@ describe('copies: "all"', () => {
     scenario(["a", "b"], { maps }, async (cluster, [a]) => {
       await a.map("other").ready();
       const alone = await cluster.launch({ name: "alone" });
+      await alone.map("other").ready();
       const began = cluster.now();
       for (const node of [alone, a]) await node.map("m").set("k", 1, all);
       expect(cluster.now() - began).toBeLessThan(20);

@@ -388,7 +388,7 @@ test("a closed map leaves no snapshot, unless this node alone has it", async () 
     await a.map("shared").close();
     await a.map("kept").close({ keepSnapshot: true });
     await a.map("alone").close();
-    await cluster.sleep("10s");
+    await cluster.sleep("11s");
     expect(files()).toEqual(["data/kept", "data/alone"]);
     await a.map("alone").ready();
     expect(a.map("alone").get("k")).toBe(1);

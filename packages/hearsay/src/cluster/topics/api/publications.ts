@@ -263,6 +263,11 @@ export class Publications {
     return this.#number;
   }
 
+  /** Whether a flush is waiting for a queue or a receiver. */
+  get isFlushing(): boolean {
+    return this.#queue.length + this.#awaited.length + this.#handOvers.size > 0;
+  }
+
   onSettled(): void {
     this.#progress.resolve();
   }

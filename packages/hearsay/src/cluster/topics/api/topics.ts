@@ -20,7 +20,7 @@ import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
-import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import type { Subsystem, Unconfirmed } from "../../../runtime/subsystem/subsystem.ts";
 import { Publications, soon } from "./publications.ts";
 import type { TopicNode, TopicsHost } from "./publications.ts";
 import type { ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
@@ -214,6 +214,14 @@ export class Topics implements Subsystem, TopicOwner {
       ...this.publications.awaited.map((member) => `messages to ${member}`),
     ];
     return descriptions.length > 0 ? descriptions : ["the latest publications"];
+  }
+
+  /** Describes the messages since the given time that only an absent instance could have wanted. */
+  unreceived(absentSince: number): Unconfirmed[] {
+    const node = this.host.running as TopicNode | undefined;
+    return (node?.pubSub.unreceived(absentSince, this.clock.now()) ?? []).map((name) => {
+      return { what: `publications on ${JSON.stringify(name)}`, cause: "absent" };
+    });
   }
 
   close(error: Error): void {

@@ -55,20 +55,6 @@ describe("a subscriber with a full reader", () => {
     expect(node.timeline(0, /graft/)).toEqual(["@0 5: graft 1"]);
   });
 
-  test("accepts the batches of a publisher that shuts down, and tells its own subtree", () => {
-    const goal = { stream: STREAM, head: 1, number: 101, ageMs: 0, isFinal: true };
-    const node = subscriber([1]).command(FULL).batch(5, 1, HELD).run(0);
-    node.receive(5, { type: "streamMulticast", ...goal, id: 55, reach: 100 });
-    expect(node.history.sent().at(-1)).toMatchObject({
-      type: "streamMulticast",
-      to: 1,
-      isFinal: true,
-    });
-    expect(node.timeline(0, /graft/)).toEqual(["@0 5: graft 1"]);
-    node.batch(5, 1, HELD).batch(5, 2, HELD);
-    expect(node.take(/received/)).toEqual(["received 101"]);
-  });
-
   test("accepts batches again after it has reopened the topic", () => {
     const node = declining().subscribe(false).subscribe().batch(5, 1, HELD);
     expect(node.take(/received/)).toEqual(["received 101"]);
@@ -147,14 +133,14 @@ describe("a publisher", () => {
     ).toEqual(["1: have 3"]);
   });
 
-  test("hands over what may be declined, and says whether it shuts down", () => {
-    const finals = (node: ScriptedPubSub, topic?: string) =>
+  test("hands over what may be declined", () => {
+    const multicasts = (node: ScriptedPubSub, topic?: string) =>
       node
         .command({ type: "handOver", topic, ticket: 1 })
         .history.sent()
-        .flatMap((one) => (one.type === "streamMulticast" ? one.isFinal === true : []));
-    expect(finals(start())).toEqual([true]);
-    expect(finals(start().run(5000))).toEqual([]);
-    expect(finals(declined().run(100_000), "t")).toEqual([false]);
+        .filter(({ type }) => type === "streamMulticast");
+    expect(multicasts(start())).toHaveLength(1);
+    expect(multicasts(start().run(5000))).toEqual([]);
+    expect(multicasts(declined().run(100_000), "t")).toHaveLength(1);
   });
 });

@@ -5,7 +5,7 @@
  * Invariant: a stream is paused only for a batch that a live publisher still holds (`isHeld`), so
  * that the batch can be fetched later. The stream stays in `queues` until it is resumed. All other
  * batches are accepted even if a reader is full, because the readers that keep up would otherwise
- * lose them too. A publisher that shuts down can therefore overflow a full reader.
+ * lose them too.
  *
  *     received ── a reader is full ──▶ declined ── the reader has room ──▶ grafted
  *
@@ -19,7 +19,7 @@ import type { Grafts } from "./grafts.ts";
 import type { StreamPublishers } from "./publishers.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { BatchMessage, PubSubContext, StreamMulticastMessage } from "./wire.ts";
+import type { BatchMessage, PubSubContext } from "./wire.ts";
 
 /**
  * The number of declined streams that a subscriber fetches together while its reader is still
@@ -50,10 +50,10 @@ export class DeclinedStreams {
   }
 
   /** Whether a new batch is declined. The batches of a paused stream wait for it to resume. */
-  declines(stream: TopicStream, { isHeld, position }: BatchMessage): boolean {
+  declines(stream: TopicStream, { isHeld }: BatchMessage): boolean {
     if (this.full.size === 0 && this.queues.size === 0) return false;
     const { id, topic } = stream.name;
-    if (position <= stream.finalHead || !this.#publishers.isLive(stream.name)) return false;
+    if (!this.#publishers.isLive(stream.name)) return false;
     return (isHeld === true && this.full.has(topic)) || this.queues.get(topic)?.has(id) === true;
   }
 
@@ -77,14 +77,6 @@ export class DeclinedStreams {
       const hasLivePublisher = stream !== undefined && this.#publishers.isLive(stream.name);
       if (!hasLivePublisher || room-- > 0) this.#resume(topic, id, now);
     }
-  }
-
-  /** Resumes the stream of a publisher that shuts down, because it will hold no batch. */
-  onMulticast({ stream: { id }, head, isFinal }: StreamMulticastMessage, now: Instant): void {
-    const stream = isFinal === true ? this.#streams.get(id) : undefined;
-    if (stream === undefined) return;
-    stream.finalHead = Math.max(stream.finalHead, head);
-    this.#resume(stream.name.topic, id, now);
   }
 
   #resume(topic: string, id: number, now: Instant): void {

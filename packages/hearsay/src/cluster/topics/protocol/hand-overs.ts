@@ -19,7 +19,7 @@ import type { TopicSendQueues } from "./send-queues.ts";
 import { batchAt, isRecent, isRelay, recentUntil, streamEndOf } from "./stream.ts";
 import type { KeptBatch, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext, StreamGoal } from "./wire.ts";
+import type { PubSubContext, StreamEnd } from "./wire.ts";
 
 /**
  * A stream that has not grown for this time gets no multicast, because its gaps were filled long
@@ -37,7 +37,7 @@ interface Confirmation {
 }
 
 export class StreamHandOvers {
-  readonly multicasts: AckedMulticasts<StreamGoal, never, PubSubContext>;
+  readonly multicasts: AckedMulticasts<StreamEnd, never, PubSubContext>;
   readonly #streams: TopicStreams;
   readonly #grafts: Grafts;
   /** The waiting multicasts, by stream id. */
@@ -81,20 +81,14 @@ export class StreamHandOvers {
   /**
    * Starts a hand-over. `streamsHandedOver` is emitted when all responsive subscribers have these
    * streams.
-   * @param isFinal whether this node is shutting down
    */
-  begin(
-    ticket: number,
-    own: readonly TopicStream[],
-    isFinal: boolean,
-    context: PubSubContext,
-  ): void {
+  begin(ticket: number, own: readonly TopicStream[], context: PubSubContext): void {
     const ends = own
       .filter((stream) => mayBeDeclined(stream, context.now) || mayHaveGap(stream, context.now))
       .map((stream) => streamEndOf(stream, context.now));
     this.tickets.set(ticket, ends.length + 1);
     const source = { peer: NO_PEER, id: ticket, reach: EVERY_ZONE };
-    for (const end of ends) this.onMulticast(source, isFinal ? { ...end, isFinal } : end, context);
+    for (const end of ends) this.onMulticast(source, end, context);
     this.#countDown(ticket, context);
   }
 
@@ -119,7 +113,7 @@ export class StreamHandOvers {
     return this.confirming.has(name.id);
   }
 
-  onMulticast(source: MulticastSource, end: StreamGoal, context: PubSubContext): void {
+  onMulticast(source: MulticastSource, end: StreamEnd, context: PubSubContext): void {
     const { id } = end.stream;
     const multicast = this.multicasts.begin(source, end, context);
     this.awaited.set(id, [...(this.awaited.get(id) ?? []), [multicast, end.head]]);

@@ -63,7 +63,7 @@ import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
 import { lagsBehind } from "./slow-lines.ts";
 import { SlowReaders } from "./slow-readers.ts";
-import { headNumber, isRelay, batchAt, payloadsOf } from "./stream.ts";
+import { headNumber, isRelay, batchAt, payloadsOf, streamEndOf } from "./stream.ts";
 import type { Batch, TopicStream } from "./stream.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { TopicRow } from "./streams.ts";
@@ -189,6 +189,21 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
           : [];
       }),
     );
+  }
+
+  /** Whether a reader on another node is working through this node's messages. */
+  get hasSlowReaders(): boolean {
+    return this.readers.hasLeases;
+  }
+
+  /** Returns the topics on which no other member can have the messages since the given time. */
+  unreceived(since: number, now: Instant): string[] {
+    return this.#ownStreams(undefined).flatMap((stream) => {
+      const { name, head, leftAtHead } = stream;
+      const isRecent = head > leftAtHead && now - streamEndOf(stream, now).ageMs >= since;
+      const isHeard = this.#directory.membersWith("topic", name.topic).length > 0;
+      return isRecent && !isHeard ? name.topic : [];
+    });
   }
 
   /** Like `mustWait`, but for slow readers. */
@@ -319,7 +334,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "handOver": {
         this.#reshape(context);
         const own = this.#ownStreams(command.topic);
-        return this.handOvers.begin(command.ticket, own, command.topic === undefined, context);
+        return this.handOvers.begin(command.ticket, own, context);
       }
       default:
         assertNever(command);
@@ -381,7 +396,6 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "streamMulticast": {
         const { type: _, id, reach, ...end } = message;
         this.#receive(message, peer, context);
-        this.declined.onMulticast(message, context.now);
         return this.handOvers.onMulticast({ peer, id, reach }, end, context);
       }
       default:
@@ -739,7 +753,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (input.hasFailed === true) this.retention.onSubscriberFailed(input.names);
     for (const name of input.names) {
       const newcomers = this.#note(name, context.now);
+      const own = streams.topic(name)?.own;
       if (input.isOpen) newcomers?.add(input.peer);
+      else if (own !== undefined && input.hasFailed !== true) own.leftAtHead = own.head;
     }
   }
 

@@ -31,6 +31,10 @@ export class SlowReaders {
     this.#directory = directory;
   }
 
+  get hasLeases(): boolean {
+    return this.leases.size > 0;
+  }
+
   /** Starts, renews or ends the request of this node's readers. */
   setOwn(topic: string, behind: ReadersBehind, context: PubSubContext): void {
     const told = this.own.get(topic)?.told ?? new Set<string>();

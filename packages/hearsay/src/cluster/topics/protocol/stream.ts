@@ -92,8 +92,8 @@ export interface TopicStream {
   confirmed: number;
   /** At the publisher: a subscriber may have declined the batches up to this position. */
   declined: number;
-  /** At a subscriber: the publisher is shutting down, so batches up to here are not declined. */
-  finalHead: number;
+  /** At the publisher: the head at the time when a subscriber last left gracefully. */
+  leftAtHead: number;
   /** The publisher's number of the last message that subscribers on this node have received. */
   delivered: number;
   /** At a subscriber: messages up to this number may have been delivered in a forgotten stream. */
@@ -127,7 +127,7 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     wasAnnounced: false,
     confirmed: 0,
     declined: 0,
-    finalHead: 0,
+    leftAtHead: 0,
     delivered: 0,
     watermark: 0,
     isKept: false,

@@ -130,19 +130,13 @@ interface PruneMessage {
   readonly id: number;
 }
 
-/** The position that a multicast asks the subscribers to confirm. */
-export interface StreamGoal extends StreamEnd {
-  /** Whether the publisher is shutting down. */
-  readonly isFinal?: boolean | undefined;
-}
-
 /** Tells the publisher to hold a stream, and the sender to send no more of it until a graft. */
 interface DeclinedMessage {
   readonly type: "streamDeclined";
   readonly id: number;
 }
 
-export interface StreamMulticastMessage extends StreamGoal {
+export interface StreamMulticastMessage extends StreamEnd {
   readonly type: "streamMulticast";
   readonly id: number;
   readonly reach: number;
@@ -225,22 +219,14 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     ageMs: count,
   }),
   channelMessage<PruneMessage>(CHANNEL, 68, "pruneStream", { id: count }),
-  channelMessage<StreamMulticastMessage>(
-    CHANNEL,
-    69,
-    "streamMulticast",
-    {
-      stream,
-      head: count,
-      number: count,
-      ageMs: count,
-      id: count,
-      reach: count,
-      isFinal: optional(bool()),
-    },
-    undefined,
-    1,
-  ),
+  channelMessage<StreamMulticastMessage>(CHANNEL, 69, "streamMulticast", {
+    stream,
+    head: count,
+    number: count,
+    ageMs: count,
+    id: count,
+    reach: count,
+  }),
   channelMessage<StreamAckMessage>(CHANNEL, 70, "streamAck", { id: count }),
   channelMessage<ReadersMessage>(CHANNEL, 71, "readersBehind", {
     topic: text(TOPIC_BYTES),

@@ -52,6 +52,8 @@ export interface ResolvedRingOptions extends OwnerRules {
    * follow the member list, and agreement starts with the first job or tick.
    */
   readonly isStrict: boolean;
+  /** Whether neither the program nor its database has chosen the policy. */
+  readonly isDefault: boolean;
   /** This node's role in a ring that a lock has opened. Such a ring accepts standby voters. */
   readonly locks?: "user" | "standby";
   /** Set if the arbiter is the node's database, which then also stores the ticks. */
@@ -120,7 +122,8 @@ export function resolveRingOptions(
   const rule = ruleOf(policy);
   const fingerprint = JSON.stringify([sorted, weightTag, chosen ? policyName(chosen) : "default"]);
   const own = typeof policy === "object" ? { ...policy } : policy;
-  return { tags: new Map(sorted), weightTag, policy: own, rule, isStrict, fingerprint };
+  const isDefault = chosen === undefined;
+  return { tags: new Map(sorted), weightTag, policy: own, rule, isStrict, isDefault, fingerprint };
 }
 
 /** Returns a policy as a string, such as `listed-majority`, `arbiter` or `quorum 3`. */

@@ -82,6 +82,12 @@ export class InstanceList {
     return joinedAt < asOf && aliveAt - joinedAt < OUTAGE_MS;
   }
 
+  /** Whether a list that included this node names no instance at an address. */
+  lacks(address: Address): boolean {
+    const isOverdue = this.latest?.overdue.includes(address) === true;
+    return this.listedAt > -Infinity && !this.trusted.has(address) && !isOverdue;
+  }
+
   has(address: Address): boolean {
     return this.trusted.has(address);
   }

@@ -199,6 +199,12 @@ export class MapUpdates {
     return this.#optionsOf(this.#entries.get(store) as Entry).rule !== "all";
   }
 
+  /** Whether the program has named a policy, which may be "all", for the map or for all maps. */
+  hasChoice(store: string): boolean {
+    const ofRing = this.#node.rings.find(UPDATE_REQUESTS)?.options.isDefault === false;
+    return ofRing || this.#entries.get(store)?.policy !== undefined;
+  }
+
   isLeader(store: string): boolean {
     const group = this.#entries.get(store)?.replicas?.group;
     return group?.mayAct === true && group.leader === this.#node.rings.self;

@@ -1,6 +1,6 @@
 /**
  * A replicated map whose updates are ordered by a leader. The map's policy defines the quorum, and
- * can change while the map is open. Without a policy, each side of a partition has its own leader.
+ * can change while the map is open. With the policy "all", each side of a partition has its own leader.
  * @module
  */
 import type { KindNames } from "../../../gossip/maps/protocol/index.ts";
@@ -34,6 +34,10 @@ export class QuorumBackend extends GossipBackend {
 
   get hasPolicy(): boolean {
     return this.#updates.hasPolicy(this.storeName);
+  }
+
+  get lacksChoice(): boolean {
+    return !this.#updates.hasChoice(this.storeName);
   }
 
   override open(listener: BackendListener, options: BackendOptions): void {

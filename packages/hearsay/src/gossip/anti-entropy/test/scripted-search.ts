@@ -5,7 +5,7 @@ import type { PeerId } from "../../../core/kernel/index.ts";
 import type { InputContext } from "../input-context.ts";
 import type { SyncRequest, SyncResponse } from "../messages.ts";
 import type { AntiEntropyParts } from "../parts.ts";
-import { LostReplicas } from "../replicas.ts";
+import { Doubts } from "../doubts.ts";
 import { Searches } from "../searches.ts";
 import type { IncompleteReason, StoreSearch } from "../store.ts";
 
@@ -14,7 +14,7 @@ export function peers(count: number): number[] {
 }
 
 export class ScriptedSearch extends Script<Searches> {
-  readonly lost = new LostReplicas();
+  readonly doubts: Doubts;
   replicas: number[];
   members: number[];
   /** The members in the zone of the node. If none of them is a replica, the node is a root. */
@@ -22,6 +22,8 @@ export class ScriptedSearch extends Script<Searches> {
   spares: number[] = [];
   unlisted: number[] = [];
   relayed: number[] = [];
+  suspects: number[] = [];
+  readonly unheard: number[] = [];
   isSettled = true;
   isDirectoryComplete = true;
   isSearching = true;
@@ -66,15 +68,22 @@ export class ScriptedSearch extends Script<Searches> {
       store.startsWith("map")
         ? { store: { isSpare: this.isSpare }, comparison: { search } }
         : undefined;
-    this.machine = new Searches({
+    const parts = {
       name: "self",
-      peers: { has: (peer: number) => this.members.includes(peer), nameOf: String },
+      peers: {
+        has: (peer: number) => this.members.includes(peer),
+        nameOf: String,
+        addressOf: String,
+      },
       replicas: {
         hasDirectory: true,
         get isComplete() {
           return isComplete();
         },
         of: () => this.replicas,
+        named: (name: string) => this.members.find((peer) => `${peer}` === name),
+        unheard: this.unheard,
+        isIdleHere: () => false,
         candidates: () => this.members,
         hasAtMost: (count: number) => this.members.length <= count,
         used: () => this.replicas.filter((peer) => !this.spares.includes(peer)),
@@ -82,16 +91,17 @@ export class ScriptedSearch extends Script<Searches> {
         isNear: (peer: number) => this.near.includes(peer),
         isSettled: () => this.isSettled,
       },
-      lost: this.lost,
       inflow: { isQueueing: () => this.isQueueing },
       unlisted: { sample: () => [...this.unlisted] },
       stores: { get: row, find: row },
       isOffered: () => this.isOffered,
-      members: () => this.members,
+      members: () => this.members.filter((peer) => !this.suspects.includes(peer)),
       turn: () => ({ wallMs: 0 }),
       compare: (_stores: string[], peer: number, _context: unknown, isPosted?: boolean) =>
         this.#record("compare", peer, isPosted && "in session"),
-    } as unknown as AntiEntropyParts);
+    } as unknown as AntiEntropyParts;
+    this.doubts = new Doubts(parts, () => true);
+    this.machine = new Searches({ ...parts, doubts: this.doubts });
     this.machine.opened("map");
   }
 
@@ -131,16 +141,18 @@ export class ScriptedSearch extends Script<Searches> {
   }
 
   /** A replica closes the store. */
-  closes(peer: number): this {
+  closes(peer: number, change: "closed" | "failed" = "closed"): this {
     this.replicas = this.replicas.filter((other) => other !== peer);
-    this.machine.onReplica("map", peer as PeerId, false);
+    this.machine.onReplica("map", peer as PeerId, change);
     return this;
   }
 
   down(peer: number, reason: "failed" | "left"): this {
     this.members = this.members.filter((other) => other !== peer);
     this.machine.onGone(peer as PeerId, reason === "failed", this.context);
-    return this.replicas.includes(peer) ? this.closes(peer) : this;
+    return this.replicas.includes(peer)
+      ? this.closes(peer, reason === "left" ? "closed" : reason)
+      : this;
   }
 
   exits(peer: number): this {

@@ -242,7 +242,11 @@ export class ProviderSearch {
     this.#answers++;
     this.#firstList ??= others;
     this.#listedAt = this.#askedAt;
-    this.#candidates.renew(others, members);
+    // An outage lets the rows of running nodes expire, so expiry is no proof of absence. Until those
+    // nodes have had the time to renew their rows, an address whose join is unanswered stays.
+    const isEarly = this.#phase === "forming" && now < this.#startedAt + MARGIN_MS;
+    const unanswered = isRegistry && isEarly ? this.#candidates.joining : [];
+    this.#candidates.renew([...new Set([...others, ...unanswered])], members);
     this.#wholeAt = earlier(this.#wholeAt, marginEndsAt);
     const isOnlyOne = isWhole && this.#candidates.areNone;
     this.#firstAt = isOnlyOne ? earlier(this.#firstAt, marginEndsAt) : NEVER;

@@ -24,8 +24,8 @@ export class MapReports {
   readonly #now: () => Instant;
   readonly #hasSnapshotFailed: ((store: string) => boolean) | undefined;
   readonly #reportedKinds = new LazySet<string>();
-  /** The stores whose unjudged values were reported recently, with the end of that pause. */
-  readonly #unjudgedUntil = new LazyMap<string, Instant>();
+  /** The end of the pause after each recent report of `#oncePerMinute`. */
+  readonly #pausedUntil = new LazyMap<string, Instant>();
   #quietUntil = 0 as Instant;
 
   constructor(
@@ -44,7 +44,8 @@ export class MapReports {
     if (event.type === "mapClockOff") this.#clockOff(event.offMs);
     else if (event.type === "mapClockSkewed") this.#reportWrongClock(() => skewError(event));
     else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
-    else if (event.type === "mapUnjudged") this.#unjudged(event.map);
+    else if (event.type === "mapUnjudged")
+      this.#oncePerMinute(`unjudged ${event.map}`, () => unjudgedError(event.map));
     else if (event.type === "mapPartial") this.#partial(event);
     else if (event.type === "mapWaits") trouble(waitingError(event.map, event.members));
     else if (event.type === "mapFromFuture") {
@@ -60,16 +61,20 @@ export class MapReports {
     this.#trouble(partialError(shownName(map), gap, lostRows));
   }
 
-  /** Reports each map once a minute, because its old values arrive in many messages. */
-  #unjudged(store: string): void {
+  inDoubt(store: string, missed: readonly string[]): void {
+    this.#oncePerMinute(`doubt ${store}`, () => doubtError(store, missed));
+  }
+
+  /** A map can be opened for each request, and its old values arrive in many messages. */
+  #oncePerMinute(key: string, makeError: () => HearsayError): void {
     const now = this.#now();
-    for (const [other, until] of this.#unjudgedUntil) {
+    for (const [other, until] of this.#pausedUntil) {
       if (now < until) break;
-      this.#unjudgedUntil.delete(other);
+      this.#pausedUntil.delete(other);
     }
-    if (this.#unjudgedUntil.has(store)) return;
-    this.#unjudgedUntil.set(store, later(now, REPORT_INTERVAL_MS));
-    this.#trouble(unjudgedError(store));
+    if (this.#pausedUntil.has(key)) return;
+    this.#pausedUntil.set(key, later(now, REPORT_INTERVAL_MS));
+    this.#trouble(makeError());
   }
 
   /** Reports clock skew once, although every open map detects it. */
@@ -202,6 +207,12 @@ export function partialError(
       : "this node has not reached its seeds or the instances that discovery lists";
   const message = `${quoted} ${what}: ${why}. Missing keys arrive if a replica becomes reachable`;
   return new HearsayError("ERR_SEPARATED", message);
+}
+
+export function doubtError(store: string, missed: readonly string[]): HearsayError {
+  const named = missed.slice(0, NAMED_MEMBERS).join(", ");
+  const message = `${JSON.stringify(shownName(store))} may be incomplete: the last members that had it open (${named}) are unreachable, and may still be writing. Missing keys arrive when they return. If they have stopped for good, remove them with forceLeave()`;
+  return new HearsayError("ERR_SEPARATED", message, { received: missed });
 }
 
 export function leftError(store: string): HearsayError {

@@ -225,11 +225,12 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /**
    * Updates a value atomically with a compare-and-swap. `fn` receives the leader's current value,
    * and runs again if the value changes before the leader applies the result. Return `undefined` to
-   * delete the key. In a durable map, the database takes the leader's role. If the map has a
-   * schema, `fn` receives the schema's output type and returns its input type, and the call
+   * delete the key. The map needs `durable` or a `policy`. In a durable map, the database takes the
+   * leader's role. If the map has a schema, `fn` receives the schema's output type and returns its input type, and the call
    * resolves with the output type.
    * @returns the new value, which `get` returns on other nodes a moment later
-   * @throws HearsayError as `set` does; any error that `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if
+   * @throws HearsayError as `set` does; `ERR_OPTION` if the map has neither `policy` nor `durable`;
+   *   any error that `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if
    *   the leader rejects the value; `ERR_NO_OWNER` if the policy does not allow updates on this
    *   side of a partition. After a `RequestError` with `mayHaveRun`, the update may have been
    *   applied
@@ -244,8 +245,18 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return this.ports.calls.run(() => {
       this.ports.checkKey(key);
       if (typeof fn !== "function") throw optionError("fn", "a function", fn);
-      return this.#update(key, fn, UPDATE_OPTIONS.resolve(options));
+      const checked = UPDATE_OPTIONS.resolve(options);
+      this.#checkChoice("update");
+      return this.#update(key, fn, checked);
     }, options);
+  }
+
+  /** No default is safe without a database: one halts small clusters, and the other repeats numbers. */
+  #checkChoice(call: string): void {
+    this.checkOpen();
+    if (!this.ports.lacksChoice()) return;
+    const message = `${call}() needs a database or a policy for map ${JSON.stringify(this.name)}. On every node, open the map with one of: { durable: true }, which needs the option database, and a commit for each call; { policy: "majority" }, which rejects calls without a majority of the map's instances; { policy: "all" }, which always answers, but a crash or a partition can lose updates and repeat numbers. To count without a result, use node.counter()`;
+    throw new HearsayError("ERR_OPTION", message, { option: "policy", received: undefined });
   }
 
   async #update(
@@ -307,10 +318,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
 
   /**
    * Atomically adds an integer to the value of a key, treating a missing key as 0. The map's leader
-   * applies the additions in order, so every addition counts and gets its own result. In a durable
-   * map, the database takes the leader's role.
+   * applies the additions in order, so every addition counts and gets its own result. The map needs
+   * `durable` or a `policy`. In a durable map, the database takes the leader's role.
    * @returns the new number, which `get` returns on other nodes a moment later
-   * @throws HearsayError `ERR_OPTION`, also if the map has a schema or a custom encoding;
+   * @throws HearsayError `ERR_OPTION`, also if the map has a schema or a custom encoding, or has
+   *   neither `policy` nor `durable`;
    *   `ERR_STATE`; a `RequestError` with `ERR_HANDLER` if the current value is not an integer.
    *   After an error with `mayHaveRun`, the addition may have been applied
    */
@@ -332,6 +344,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
           "a schema or an encoding",
         );
       }
+      this.#checkChoice("add");
       const sum = await this.ports.updates().add(key, amount, checked);
       this.countWrite();
       return sum;

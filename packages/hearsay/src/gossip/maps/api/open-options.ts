@@ -33,8 +33,9 @@ export interface MapOptions<V> {
    */
   readonly merge?: MergeValues<V>;
   /**
-   * Which side of a partition serves `update`, `add`, `take` and `latest`. Each replica becomes a
-   * voter when it opens the map. Use the same policy on every node.
+   * Which side of a partition serves `update`, `add`, `take` and `latest`. The first three need a
+   * policy unless the map is `durable`. Each replica becomes a voter when it opens the map. Use the
+   * same policy on every node.
    * @default the policy of the ring "hearsay.maps"
    */
   readonly policy?: RingPolicy;

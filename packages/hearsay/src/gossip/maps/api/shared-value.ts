@@ -15,6 +15,7 @@ import {
   optionError,
   refuseOptions,
   SECOND_MS,
+  within,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../protocol/index.ts";
@@ -106,7 +107,14 @@ export interface SharedPorts {
    * @throws HearsayError as `updates` does
    */
   isLinearizable(): boolean;
+  /** See `MapBackend.lacksChoice`. */
+  lacksChoice(): boolean;
   isPartial(): boolean;
+  /**
+   * If the map was in doubt, resolves when it has the rows of the members that have returned.
+   * @throws HearsayError `ERR_SEPARATED` while an unreachable member may have rows that it lacks
+   */
+  resolveDoubt?(): Promise<void> | undefined;
   trouble(error: HearsayError): void;
   /** Reads a page of rows from the database. Returns `undefined` if the map is not durable. */
   scan(after: string | undefined): Promise<ScannedPage> | undefined;
@@ -504,6 +512,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     const { complete } = options;
     if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
     await this.ports.ready(options);
+    const resolved = complete ? this.ports.resolveDoubt?.() : undefined;
+    if (resolved !== undefined) await within(resolved, options).then(() => this.checkOpen());
     const { store } = this;
     if (store === undefined) this.checkOpen();
     const tooLarge = complete ? this.ports.tooLarge() : undefined;

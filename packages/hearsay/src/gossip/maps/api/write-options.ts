@@ -111,7 +111,7 @@ export interface CloseOptions {
    * Whether the map's snapshot stays on this node's disk. With `false`, the snapshot is always
    * deleted, even if it is the only copy of the latest writes.
    * @default kept if this disk has votes of the map's policy or the snapshot store is shared;
-   *   otherwise deleted once another replica confirms that it has the latest writes
+   *   otherwise deleted at least 10 s later, when two other replicas have confirmed the map
    */
   readonly keepSnapshot?: boolean;
 }

@@ -121,9 +121,15 @@ describe("a search", () => {
     );
   });
 
-  test("reports a loss if a listed replica leaves without an answer", () => {
-    expect(outcome(new ScriptedReplica([1]).search().down(1, "left").run(0))).toMatchObject(LOST);
-  });
+  test.for([
+    ["failed", LOST],
+    ["left", [ENDED]],
+  ] as const)(
+    "reports a listed replica that is gone without an answer if it has %s",
+    ([how, end]) => {
+      expect(outcome(new ScriptedReplica([1]).search().down(1, how).run(0))).toMatchObject(end);
+    },
+  );
 
   test.for([
     [1, LOST],

@@ -413,7 +413,7 @@ describe("a released map", () => {
       const { host, disk, store, closing, done, endHandOver } = released();
       Object.assign(disk, { isExclusive });
       const command = vi.spyOn(host, "command");
-      store.copies.unreplicated.successor = successor;
+      store.copies.unreplicated.successors = successor ? [successor] : [];
       endHandOver();
       disk.finish();
       expect(

@@ -199,6 +199,12 @@ export class MapBudget {
     this.isSpare = isSpare;
   }
 
+  /** Whether the spares would use at most this share of their memory with this map. @internal */
+  fitsAsSpare(share: number): boolean {
+    const { limit, memory } = this.#program;
+    return memory.spares.total + this.bytes <= share * limit;
+  }
+
   /** @internal */
   get nodeMemory(): MapMemory {
     return this.#program.memory;

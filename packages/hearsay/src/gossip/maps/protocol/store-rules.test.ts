@@ -71,14 +71,14 @@ describe("a write", () => {
     "with the pace %s is sent once, and voids an earlier hand-over",
     (pace) => {
       const { store, mutate, spread } = setUp();
-      store.copies.unreplicated.successor = "peer";
+      store.copies.unreplicated.successors = ["peer"];
       const delta = mutate(setOf("k", { pace, awaited: ONE }));
       const direct = delta ? [store.copies.wanted] : [];
       for (let i = 0; i < 2; i++) mutate({ type: "spread" });
       expect([...direct, ...spread.mock.calls.map(([, wanted]) => wanted)]).toMatchObject([
         { copies: 1 },
       ]);
-      expect(store.copies.unreplicated).toMatchObject({ successor: undefined, wroteAt: 0 });
+      expect(store.copies.unreplicated).toMatchObject({ successors: [], wroteAt: 0 });
     },
   );
 

@@ -40,9 +40,9 @@ describe("a hand-over", () => {
     node
       .mutate({ type: "load", saved: writer().store.map.save(), timeoutMs: 0 })
       .mutate({ type: "acceptFetched" });
-    expect(node.run(50).receive(1, answer("complete")).store.copies.unreplicated.successor).toBe(
-      "1",
-    );
+    expect(
+      node.run(50).receive(1, answer("complete")).store.copies.unreplicated.successors,
+    ).toEqual(["1"]);
   });
 
   test("quadruples the asked replicas every 50 ms, until it has asked all", () => {
@@ -64,13 +64,13 @@ describe("a hand-over", () => {
   });
 
   test.for([false, true])(
-    "keeps its earliest deadline, and reports a loss to one command (new write: %s)",
+    "keeps its earliest deadline, and reports a loss to each command (new write: %s)",
     (writes) => {
       const node = handOver(writer(1), 1, 1000);
       if (writes) node.set("later");
       expect(outcome(handOver(node, 2).run(1000))).toMatchObject([
-        { ...DONE, id: 2 },
         { ...LOSS, id: 1 },
+        { ...LOSS, id: 2 },
       ]);
       expect(node.takeSent("handOver")).toHaveLength(writes ? 2 : 1);
     },
@@ -85,21 +85,31 @@ describe("a hand-over", () => {
     expect(outcome(act(handOver(writer(1))))).toMatchObject([DONE]);
   });
 
-  test("reports a loss when the only replica crashes", () => {
-    expect(outcome(handOver(writer(1)).down(1, "failed"))).toMatchObject([LOSS]);
+  test("ends without a successor when the only replica crashes", () => {
+    const node = handOver(writer(1)).down(1, "failed");
+    expect([outcome(node).length, node.store.copies.unreplicated.successors]).toEqual([1, []]);
+  });
+
+  test("asks another member for a second copy, and no member for a third", () => {
+    const second = { type: "handOver", store: "map", silentMs: 1000, copyingMs: 1000, copies: 2 };
+    const node = handOver(writer(1, 2)).receive(1, answer("complete"));
+    node.command({ ...second, id: 2 } as never).receive(2, { ...answer("complete"), ticket: 2 });
+    node.command({ ...second, id: 3 } as never).run(1000);
+    expect(node.receivers("handOver")).toEqual([1, 2]);
+    expect(node.store.copies.unreplicated.successors).toEqual(["1", "2"]);
   });
 
   test("is void once the map has been reopened", () => {
     const node = handOver(writer(1)).receive(1, answer("complete")).ending(false);
-    expect(node.store.copies.unreplicated.successor).toBeUndefined();
+    expect(node.store.copies.unreplicated.successors).toEqual([]);
     expect(handOver(node).receivers("handOver")).toEqual([1, 1]);
   });
 
   test("loses its successor only when that member crashes", () => {
     const node = handOver(writer(1, 2)).receive(1, answer("complete"));
     expect(
-      [2, 1].map((peer) => node.down(peer, "failed").store.copies.unreplicated.successor),
-    ).toEqual(["1", undefined]);
+      [2, 1].map((peer) => node.down(peer, "failed").store.copies.unreplicated.successors),
+    ).toEqual([["1"], []]);
   });
 
   test("repeats its question after a lost session", () => {

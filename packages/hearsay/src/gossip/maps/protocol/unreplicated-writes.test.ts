@@ -9,9 +9,9 @@ test.each(["wrote", "accept"] as const)(
   (method) => {
     const writes = new UnreplicatedWrites();
     writes.compared("b", true, at(0));
-    writes.successor = "b";
+    writes.successors = ["b"];
     writes[method](at(1));
-    expect(writes).toMatchObject({ successor: undefined, isShared: false, version: 1 });
+    expect(writes).toMatchObject({ successors: [], isShared: false, version: 1 });
   },
 );
 

@@ -1,7 +1,7 @@
 /**
  * Tracks whether this node may have the only copy of some rows of a map.
  *
- * Invariant: `successor` and `isShared` refer to the current `version`. The version rises, and
+ * Invariant: `successors` and `isShared` refer to the current `version`. The version rises, and
  * clears both, whenever the node becomes responsible for rows: when it writes them, confirms a
  * copy, loads a snapshot, or takes over from a closing replica. The hand-over must then be
  * repeated.
@@ -12,6 +12,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 
 /** Rows that are older than this (three rounds) have been covered by several comparisons. */
 const SPREAD_MS = 3000;
+const NONE: readonly string[] = [];
 
 export class UnreplicatedWrites {
   version = 0;
@@ -21,8 +22,8 @@ export class UnreplicatedWrites {
   partner: string | undefined;
   /** Whether `partner` had all rows for which this node is responsible. */
   isShared = false;
-  /** The replica that has confirmed the hand-over of the current version. */
-  successor: string | undefined;
+  /** The replicas that have confirmed the hand-over of the current version. */
+  successors: readonly string[] = NONE;
   private acceptedAt = -Infinity;
 
   /** Records that this node may have the only copy of some rows. */
@@ -30,7 +31,7 @@ export class UnreplicatedWrites {
     this.version++;
     this.acceptedAt = now;
     this.isShared = false;
-    this.successor = undefined;
+    this.successors = NONE;
   }
 
   wrote(now: Instant): void {

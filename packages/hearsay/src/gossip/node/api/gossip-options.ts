@@ -136,7 +136,7 @@ export interface GossipOptions<
   readonly transport?: Transport;
   /**
    * Milliseconds that `close()` waits for a peer to confirm this node's messages and maps.
-   * @default 8000
+   * @default 8000, and up to a minute more while data is moving
    */
   readonly closeTimeoutMs?: number;
 }
@@ -148,7 +148,10 @@ type FilledGossipOptions = FilledWireOptions &
   >;
 
 export type CheckedGossipOptions = Omit<FilledGossipOptions, "bind" | "advertise" | "discovery"> &
-  Pick<CheckedNetworkOptions, "bind" | "advertise" | "discovery" | "wire">;
+  Pick<CheckedNetworkOptions, "bind" | "advertise" | "discovery" | "wire"> & {
+    /** Whether the program has not set `closeTimeoutMs`. */
+    readonly hasDefaultTimeout: boolean;
+  };
 
 /**
  * An option that groups the options of one protocol. The protocol's own option table validates the
@@ -215,6 +218,7 @@ export function checkGossipOptions(given: GossipOptions): CheckedGossipOptions {
     throw optionError("zone", `none with the protocol "${protocol}": use "plumtree"`, zone);
   return {
     ...options,
+    hasDefaultTimeout: given.closeTimeoutMs === undefined,
     bind: checkBind(bind, transport === undefined),
     advertise: advertise === undefined ? undefined : checkAdvertise(advertise),
     seeds: typeof seeds === "function" ? seeds : checkSeeds(seeds),

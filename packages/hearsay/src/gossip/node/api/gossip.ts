@@ -13,7 +13,6 @@ import {
   later,
   nameWithoutProcessId,
   optionError,
-  within,
   refuseOptions,
 } from "../../../core/kernel/index.ts";
 import type {
@@ -44,7 +43,6 @@ import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
 import { NodeEmitter } from "../../../runtime/events/node-emitter.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
-import { afterInput } from "../../../runtime/host/clock.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import type { MachineDriver, DriverStats } from "../../../runtime/driver/driver.ts";
 import type { CommandOf, EventOf, NameArgument } from "../../../runtime/driver/protocol-types.ts";
@@ -57,6 +55,7 @@ import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress, checkSeeds } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
 import { GossipAggregates } from "./gossip-aggregates.ts";
+import { closeGossip } from "./gossip-close.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapRelayEvent } from "../../map-relay/index.ts";
@@ -347,7 +346,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   /**
    * Closes the node gracefully. It waits until a peer has this node's maps, and the messages that
    * this node has published or has confirmed to other publishers, and then closes the sockets.
-   * After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
+   * After `closeTimeoutMs`, the node emits `trouble` and closes anyway. Without that option, it
+   * continues for up to a minute while data is moving.
    */
   close(): Promise<void> {
     return this.#calls.runClose(() => {
@@ -513,36 +513,15 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   async #close(): Promise<void> {
-    const clock = afterInput(this.#ports.clock);
-    const { closeTimeoutMs } = this.#options;
-    const startedAt = this.#ports.clock.now();
-    this.#running?.seeds.command({ type: "close" });
-    const ofMaps = "this node's maps, so the maps or their latest writes";
-    const ofMessages = "the messages that this node has published or taken over, so they";
-    const unconfirmed = new Set([ofMaps, ofMessages]);
-    const maps = this.#maps.handOver(closeTimeoutMs).then(() => void unconfirmed.delete(ofMaps));
-    // Maps are handed over before messages. Otherwise, each of two closing nodes could refuse what
-    // its peer still has to hand over.
-    const halfTime = { clock, at: later(startedAt, closeTimeoutMs / 2), onTimeout: noop };
-    const messages = Promise.all([this.#topics.end(CLOSED), within(maps, { deadline: halfTime })])
-      .then(() => this.#running?.publications.handOver())
-      .then(() => unconfirmed.delete(ofMessages));
-    const onTimeout = (): void => {
-      const what = [...unconfirmed].join(" may be lost. No peer has confirmed ");
-      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed ${what} may be lost. Check the seeds, or raise closeTimeoutMs`;
-      this.#warn(new HearsayError("ERR_TIMEOUT", message));
-    };
-    const deadline = { clock, at: later(startedAt, closeTimeoutMs), onTimeout };
-    // The wait rejects only if the node has stopped.
-    await within<unknown>(Promise.all([maps, messages]), {
-      deadline,
+    await closeGossip({
+      node: this.#running,
+      options: this.#options,
+      clock: this.#ports.clock,
       signal: this.#stopped.signal,
-    }).catch(noop);
-    const seeds = this.#running?.seeds;
-    if (seeds !== undefined) {
-      const left = within(seeds.leave(), { deadline: { ...deadline, onTimeout: noop } });
-      await Promise.all([left.catch(noop), seeds.list.withdraw()]);
-    }
+      maps: this.#maps,
+      endTopics: () => this.#topics.end(CLOSED),
+      warn: (error) => this.#warn(error),
+    });
     await this.#stop();
   }
 

@@ -31,8 +31,8 @@ const MAX_UNPACED_BYTES: number = 16 << 20;
 const FULL_BYTES: number = 48 << 20;
 /**
  * The unfinished messages, in bytes, of a reader for which the publishers wait. The limit leaves a
- * full reader room for the messages that no publisher holds, such as those of a node that shuts
- * down. Beyond the limit, the reader misses messages.
+ * full reader room for the messages that no publisher holds, such as those of a node that has
+ * exited. Beyond the limit, the reader misses messages.
  */
 const MAX_PACED_BYTES: number = 64 << 20;
 /** A reader resumes this far below a limit, so that it does not cross the limit with each message. */
