@@ -52,7 +52,7 @@ export interface ResolvedRingOptions extends OwnerRules {
    * follow the member list, and agreement starts with the first job or tick.
    */
   readonly isStrict: boolean;
-  /** Whether neither the program nor its database has chosen the policy. */
+  /** Whether the program has named no policy, so that the ring has the inherited or default policy. */
   readonly isDefault: boolean;
   /** This node's role in a ring that a lock has opened. Such a ring accepts standby voters. */
   readonly locks?: "user" | "standby";
@@ -111,18 +111,15 @@ export function resolveRingOptions(
   options: RingOptions,
   inherited?: RingPolicy,
 ): ResolvedRingOptions {
-  const {
-    tags = {},
-    weightTag,
-    policy: chosen = inherited,
-  } = RING_OPTIONS.resolve(asObject(options));
+  const { tags = {}, weightTag, policy: given } = RING_OPTIONS.resolve(asObject(options));
+  const chosen = given ?? inherited;
   const policy = chosen ?? "listed-majority";
   const isStrict = chosen !== undefined && chosen !== "all";
   const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
   const rule = ruleOf(policy);
   const fingerprint = JSON.stringify([sorted, weightTag, chosen ? policyName(chosen) : "default"]);
   const own = typeof policy === "object" ? { ...policy } : policy;
-  const isDefault = chosen === undefined;
+  const isDefault = given === undefined;
   return { tags: new Map(sorted), weightTag, policy: own, rule, isStrict, isDefault, fingerprint };
 }
 
