@@ -85,9 +85,16 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
   "GET /v1/maps/{map}/keys/{key}": [{}, { path: `${SWAPPED}?latest=true`, before: setSwapped }],
   "PUT /v1/maps/{map}/keys/{key}": [
     { body: DENSE },
-    { path: SWAPPED, body: SWAPPED_VALUE, headers: { "if-match": "*" }, before: setSwapped },
+    {
+      path: `${SWAPPED}?policy=all`,
+      body: SWAPPED_VALUE,
+      headers: { "if-match": "*" },
+      before: setSwapped,
+    },
   ],
-  "POST /v1/maps/{map}/keys/{key}/add": [{ path: "/v1/maps/large/keys/n/add", body: {} }],
+  "POST /v1/maps/{map}/keys/{key}/add": [
+    { path: "/v1/maps/large/keys/n/add?policy=all", body: {} },
+  ],
   "POST /v1/maps/{map}/keys/{key}/take": [
     { path: `${TOKEN}/take?policy=majority`, before: setToken },
   ],

@@ -29,8 +29,8 @@ export function createNode(options) {
     return { ready: () => ring.ready(), owners: (...asked) => ring.owners(...asked).toReversed() };
   });
   const opened = new WeakSet();
-  wrap(node, "map", (open, name) => {
-    const map = open(name);
+  wrap(node, "map", (open, ...args) => {
+    const map = open(...args);
     if (opened.has(map)) return map;
     opened.add(map);
     wrap(map, "set", (set, key, value, asked) => (asked.copies ? undefined : set(key, value)));

@@ -70,7 +70,8 @@ const NODE_METHODS: Calls = {
   "ReliableChannel.flush": (node, options) => node.channel(unique()).flush(undefined, options),
   "ReliableChannel.ready": (node, options) => node.channel(unique()).ready(options),
   "ReplicatedCounter.add": (node, options) => node.counter("counter").add(1, options),
-  "ReplicatedMap.add": (node, options) => node.map<number>("x").add("key", 1, options),
+  "ReplicatedMap.add": (node, options) =>
+    node.map<number>("x", { policy: "all" }).add("key", 1, options),
   "ReplicatedMap.clear": (node, options) => node.map("x").clear(options),
   "ReplicatedMap.close": (node, options) => node.map(unique()).close(options),
   "ReplicatedMap.delete": (node, options) => node.map("x").delete("key", options),
@@ -79,7 +80,8 @@ const NODE_METHODS: Calls = {
   "ReplicatedMap.latest": (node, options) => node.map("x").latest("key", options),
   "ReplicatedMap.set": (node, options) => node.map("x").set("key", 1, options),
   "ReplicatedMap.take": (node, options) => node.map("x").take("key", options),
-  "ReplicatedMap.update": (node, options) => node.map("x").update("key", () => 1, options),
+  "ReplicatedMap.update": (node, options) =>
+    node.map("x", { policy: "all" }).update("key", () => 1, options),
   "ReplicatedMap.values": (node, options) => node.map("x").values(options),
   "ReplicatedSet.add": (node, options) => node.set("set").add("element", options),
   "ReplicatedSet.clear": (node, options) => node.set("set").clear(options),

@@ -46,7 +46,9 @@ export function dataActions(node) {
     entries: (map) => Object.fromEntries(node.map(map).entries()),
     add: (map, key) => addOne(node, map, key),
     append: (map, key) =>
-      node.map(map).update(key, (/** @type {any} */ names = []) => [...names, node.name], PATIENT),
+      node
+        .map(map, { policy: "all" })
+        .update(key, (/** @type {any} */ names = []) => [...names, node.name], PATIENT),
     setState: (key, value) => node.state.set(key, value),
     stateOf: (member, key) => node.state.get(member, key),
   };

@@ -233,8 +233,9 @@ test("a lone instance works, and leaves the policy of other maps alone", () =>
     await cluster.sleep("5s");
     expect(await store.get("id")).toBeNull();
     const other = await cluster.launch({ name: "b", seeds: ["a"] });
-    await other.map<number>("views").add("page");
-    expect(await node.map<number>("views").add("page")).toBe(2);
+    await expect(node.map<number>("views").add("page")).rejects.toThrow("needs a database or a");
+    await other.map<number>("views", { policy: "all" }).add("page");
+    expect(await node.map<number>("views", { policy: "all" }).add("page")).toBe(2);
     await node.close();
     await expect(store.get("id")).rejects.toMatchObject({ code: "ERR_STATE" });
   }));

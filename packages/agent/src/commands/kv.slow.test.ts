@@ -18,6 +18,8 @@ beforeAll(async () => {
     const maps = { holdAll: true };
     const node = createNode({ name, ...LOOPBACK, maps });
     await node.start();
+    // This is what --map-policy does.
+    node.ring("hearsay.maps", { policy: "all" });
     nodes.push(node);
     servers.push(await serveHttp(createApi(node), { host: "127.0.0.1", port: 0 }));
   }

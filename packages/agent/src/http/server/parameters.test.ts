@@ -77,6 +77,7 @@ describe("a conditional header", () => {
   });
 
   it("decides whether a key is read, set or deleted", async () => {
+    node.map("cas", { policy: "all" });
     const key = "/v1/maps/cas/keys/k";
     const statusOf = async (method: string, headers: Record<string, string>, body?: string) =>
       (await ask(`${method} ${key}`, body, headers)).status;

@@ -17,8 +17,8 @@ const CALLS: Record<string, (node: HearsayNode, options: AbortOptions) => Promis
   examine: (node, options) => node.examine(options),
   publish: (node, options) => node.topic("news").publish(1, options),
   set: (node, options) => node.map("flags").set("x", 1, { copies: 1, ...options }),
-  update: (node, options) => node.map("flags").update("x", () => 1, options),
-  add: (node, options) => node.map<number>("flags").add("y", 1, options),
+  update: (node, options) => node.map("flags", { policy: "all" }).update("x", () => 1, options),
+  add: (node, options) => node.map<number>("flags", { policy: "all" }).add("y", 1, options),
 };
 
 test.each(Object.entries(CALLS))("%s does nothing if its signal is aborted", async (_, call) => {

@@ -7,7 +7,7 @@ const VALUE = { results: [{ error: new Error("disk full") }] };
 
 const CALLS: Record<string, (node: HearsayNode) => unknown> = {
   "map.set": (node) => node.map("x").set("key", VALUE),
-  "map.update": (node) => node.map("x").update("key", () => VALUE),
+  "map.update": (node) => node.map("x", { policy: "all" }).update("key", () => VALUE),
   "topic.publish": (node) => node.topic("x").publish(VALUE),
   "channel.publish": (node) => node.channel("x").publish(VALUE),
   "presence.track": (node) => node.presence("x").track("key", VALUE),

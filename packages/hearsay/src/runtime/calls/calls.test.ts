@@ -188,8 +188,8 @@ test.each([new Error("own"), new hearsay.HearsayError("ERR_STATE", "own")])(
       const calls = [
         ...[fail, fail, async () => fail()].flatMap((fn) => [
           node.lock("l", fn, MAJORITY),
-          node.map("m").update("k", fn),
-          node.map("n").update("k", fn),
+          node.map("m", { policy: "all" }).update("k", fn),
+          node.map("n", { policy: "all" }).update("k", fn),
         ]),
         node.request("echo", "k", 1, { signal }),
         node.map("m").set("k", 1, { signal }),

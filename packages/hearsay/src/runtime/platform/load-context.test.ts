@@ -65,7 +65,7 @@ test("the functions of lock and update keep the context of their own caller", as
   const read = () => request.getStore();
   const serve = async () => [
     await node.lock("l", read, { policy: "majority" }),
-    await node.map("m").update("k", read),
+    await node.map("m", { policy: "all" }).update("k", read),
     read(),
   ];
   const users = ["ann", "bob", "eve"];

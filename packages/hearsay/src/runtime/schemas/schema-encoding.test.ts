@@ -62,7 +62,7 @@ test.each<[string, z.ZodType, unknown, unknown]>([
 
 test("update gets the output, stores the input, and resolves with the output", async () => {
   const cluster = new VirtualCluster();
-  const map = (await cluster.launch({ name: "a" })).map(defineMap("m", length));
+  const map = (await cluster.launch({ name: "a" })).map(defineMap("m", length), { policy: "all" });
   await cluster.run(async () => {
     await map.set("k", "ab");
     expect(await map.update("k", (old = 0) => "x".repeat(old + 1))).toBe(3);

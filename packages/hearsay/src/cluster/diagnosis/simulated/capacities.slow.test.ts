@@ -24,7 +24,7 @@ const setState: Add = (node, key) => node.state.set(key, 1);
 test.each<[string, Partial<NodeOptions>, Add]>([
   ["mapKeys", TEN_KEYS, set],
   ["mapKeys", TEN_KEYS, setDurably],
-  ["mapKeys", TEN_KEYS, (node, key) => node.map("users").update(key, () => 1)],
+  ["mapKeys", TEN_KEYS, (node, key) => node.map("users", { policy: "all" }).update(key, () => 1)],
   ["mapBytes", { maps: { maxMapBytes: 5000 } }, set],
   ["mapBytes", { maps: { maxMapBytes: 5000 } }, setDurably],
   ["memoryMapBytes", { maps: { maxBytes: 5000 } }, set],

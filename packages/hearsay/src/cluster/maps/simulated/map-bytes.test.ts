@@ -36,7 +36,7 @@ describe("limits in bytes", () => {
       const cluster = new VirtualCluster({ seed: 1 });
       await cluster.run(async () => {
         const [node] = await cluster.form(["a"], { ...local, maps: { maxMapBytes: 50_000 } });
-        const map = node.map("m", { conflict });
+        const map = node.map("m", { conflict, policy: "all" });
         expect(await fill(map)).toBeGreaterThan(15);
         expect(map.view().bytes).toBeLessThanOrEqual(50_000);
         await expect(map.set("k0", LARGE.repeat(3))).rejects.toThrow(

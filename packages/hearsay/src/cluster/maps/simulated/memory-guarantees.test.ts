@@ -4,8 +4,8 @@ import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cl
 /** Three replicas of a map in memory, with the default options. */
 async function start() {
   const cluster = new VirtualCluster({ seed: 1 });
-  await cluster.form(["a", "b", "c"], {}, (node) => void node.map("m"));
-  const mapOf = (name: string) => cluster.node(name).map<number>("m");
+  await cluster.form(["a", "b", "c"], {}, (node) => void node.map("m", { policy: "all" }));
+  const mapOf = (name: string) => cluster.node(name).map<number>("m", { policy: "all" });
   await cluster.run(() => Promise.all([..."abc"].map((name) => mapOf(name).ready())));
   return { cluster, mapOf };
 }

@@ -151,9 +151,9 @@ describe("after a restart of all nodes", () => {
   async function leaveSnapshots({ start }: Fixture): Promise<void> {
     const [a, b] = [await start("a"), await start("b")];
     await Promise.all([a.map("m").ready(), b.map("m").ready()]);
-    await a.map<number>("m").add("key");
+    await a.map<number>("m", { policy: "all" }).add("key");
     await a.close();
-    await b.map<number>("m").add("key", 4);
+    await b.map<number>("m", { policy: "all" }).add("key", 4);
     await b.close();
   }
 
@@ -163,7 +163,7 @@ describe("after a restart of all nodes", () => {
       await leaveSnapshots(fixture);
       const [a, b] = await Promise.all([start("a"), start("b")]);
       await a.map("m").ready({ complete: true });
-      expect(await a.map<number>("m").add("key")).toBe(6);
+      expect(await a.map<number>("m", { policy: "all" }).add("key")).toBe(6);
       await cluster.sleep("5s");
       expect(a.map("m").view().holders).toEqual(["b"]);
       expect(cluster.disk("b").files).toContain("data/m");
@@ -181,7 +181,7 @@ describe("after a restart of all nodes", () => {
         a.map("m");
         await cluster.sleep(waitMs);
         await b.map("m").ready({ complete: true });
-        expect(await b.map<number>("m").add("key")).toBe(6);
+        expect(await b.map<number>("m", { policy: "all" }).add("key")).toBe(6);
         await cluster.sleep("5s");
         expect([a.map("m").get("key"), b.map("m").get("key"), troubles]).toEqual([6, 6, []]);
       });

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import type { MapOptions } from "../../../gossip/maps/api/open-options.ts";
 import { contentsOf, failureOf, simulate } from "../../../cluster/maps/api/test/durable-cluster.ts";
 
-describe.each<MapOptions<number>>([{}, { policy: "majority" }, { durable: true }])(
+describe.each<MapOptions<number>>([{ policy: "all" }, { policy: "majority" }, { durable: true }])(
   "a map with %j",
   (options) => {
     test("refuses invalid arguments before anything runs", () =>
@@ -59,7 +59,7 @@ describe.each<MapOptions<number>>([{}, { policy: "majority" }, { durable: true }
   },
 );
 
-test.each<MapOptions<number>>([{}, { policy: "majority" }])(
+test.each<MapOptions<number>>([{ policy: "all" }, { policy: "majority" }])(
   "a migration from %j copies writes both ways, and delays updates until it ends",
   (options) =>
     simulate(async ({ cluster, database, node, replica }) => {

@@ -55,7 +55,10 @@ test.each(["isDown", "isPaused"] as const)(
       node.handle("echo", (key: string) => key);
       node.single("job", () => {});
     }
-    const [mapA, mapB] = [a.map<number>("m"), b.map<number>("m")];
+    const [mapA, mapB] = [
+      a.map<number>("m", { policy: "all" }),
+      b.map<number>("m", { policy: "all" }),
+    ];
     await cluster.run(() => Promise.all([mapA.ready(), mapB.ready(), a.ring("cron").ready()]));
     database[fault] = true;
     await cluster.sleep("30s");

@@ -8,7 +8,7 @@ import { contentsOf, failureOf, simulate } from "../../../cluster/maps/api/test/
 import type { DurableCluster } from "../../../cluster/maps/api/test/durable-cluster.ts";
 
 async function plain({ node }: DurableCluster, name: string): Promise<ReplicatedMap<number>> {
-  const map = (await node(name)).map<number>("m");
+  const map = (await node(name)).map<number>("m", { policy: "all" });
   await map.ready();
   return map;
 }
@@ -402,7 +402,7 @@ test("a second migration imports the snapshots that were written after the rollb
   simulate(async ({ cluster, node, replica }) => {
     await (await replica("first", DISK)).add("n");
     const old = await node("old", DISK);
-    await old.map("m").ready();
+    await old.map("m", { policy: "all" }).ready();
     await cluster.sleep("2s");
     await cluster.node("first").close();
     expect(await old.map<number>("m").add("n")).toBe(2);
@@ -432,7 +432,7 @@ test("a durable replica imports a snapshot that it can list only later", () =>
     };
     let isLocked = true;
     const old = await node("old", { maps: { snapshots: storeOf(() => false) } });
-    await old.map<number>("m").add("n");
+    await old.map<number>("m", { policy: "all" }).add("n");
     const map = await replica("new", { maps: { snapshots: storeOf(() => isLocked) } });
     await old.close();
     expect(await map.add("n")).toBe(2);

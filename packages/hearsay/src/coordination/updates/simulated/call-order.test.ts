@@ -70,7 +70,7 @@ test("an update of the largest value that fits twice into a request sees its set
     const nodes = await cluster.form(["a", "b"], {
       maps: { limits: { maxValueBytes: 400_000 }, antiEntropy: { maxWordsBytes: 800_000 } },
     });
-    const maps = nodes.map((node) => node.map<string>("pages"));
+    const maps = nodes.map((node) => node.map<string>("pages", { policy: "all" }));
     for (const [i, map] of maps.entries()) {
       await map.set(`${i}`, "a".repeat(380_000));
       const page = await map.update(`${i}`, (old) => `${old}b`, { optimistic: true });

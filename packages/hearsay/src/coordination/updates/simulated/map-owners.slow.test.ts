@@ -23,7 +23,7 @@ function holding(policy: RingOptions["policy"] = "majority"): Program {
   return (node) => {
     node.on("trouble", () => {});
     ids(node);
-    if (policy !== "all") node.ring("hearsay.maps", { policy });
+    node.ring("hearsay.maps", { policy });
   };
 }
 

@@ -44,7 +44,7 @@ test.each([
   expect((await waitsOf(names, () => value)).iterations).toBeGreaterThanOrEqual(UPDATES - 1);
 });
 
-test.each([{}, { policy: "majority" } as const])(
+test.each([{ policy: "all" }, { policy: "majority" }] as const)(
   "a leader that polls lets its event loop run, with %j",
   (options) => {
     const cluster = new VirtualCluster({ seed: 1 });

@@ -7,8 +7,10 @@ import type { HearsayNode } from "../../../node/node.ts";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 import { VirtualDatabase } from "../../../../../simulator/src/programs/virtual-database.ts";
 
+const ALL = { policy: "all" } as const;
+
 const count = async (node: HearsayNode, times: number): Promise<void> => {
-  const stock = node.map<number>("stock");
+  const stock = node.map<number>("stock", ALL);
   for (let i = 0; i < times; i++) await stock.update("tea", (value = 0) => value + 1);
 };
 
@@ -16,7 +18,7 @@ test("400 increments from two nodes come to 400, on all nodes", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const nodes = await cluster.form(["a", "b", "c"], { preset: "local" });
-    await Promise.all(nodes.map((node) => node.map("stock").ready()));
+    await Promise.all(nodes.map((node) => node.map("stock", ALL).ready()));
     await Promise.all(nodes.slice(0, 2).map((node) => count(node, 200)));
     await cluster.until(() => nodes.every((node) => node.map("stock").get("tea") === 400));
   });
@@ -30,7 +32,7 @@ test("updates at once from one node count, too", async () => {
     const updates = [a, b].flatMap((node) =>
       Array.from({ length: 20 }, (_, i) => {
         const key = keys[i % 4] as string;
-        return node.map<number>("all").update(key, (value = 0) => value + 1);
+        return node.map<number>("all", ALL).update(key, (value = 0) => value + 1);
       }),
     );
     await Promise.all(updates);
@@ -42,7 +44,7 @@ test("an update can delete, refuse and give up", async () => {
   const cluster = new VirtualCluster({ seed: 4 });
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b"], { preset: "local" });
-    const map = a.map<number>("stock");
+    const map = a.map<number>("stock", ALL);
     expect(await map.update("tea", () => 1)).toBe(1);
     await expect(
       map.update("tea", () => {
@@ -65,7 +67,7 @@ test("additions of all nodes count, and each gets a number of its own", async ()
     const nodes = await cluster.form(["a", "b", "c", "d"], { preset: "local" });
     const tickets = await Promise.all(
       Array.from({ length: 400 }, (_, i) => {
-        return (nodes[i % 4] as HearsayNode).map<number>("tickets").add("concert");
+        return (nodes[i % 4] as HearsayNode).map<number>("tickets", ALL).add("concert");
       }),
     );
     expect(tickets.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 400 }, (_, i) => i + 1));
@@ -81,7 +83,7 @@ test("only whole numbers are added to, and a number keeps its limits", async () 
   const cluster = new VirtualCluster({ seed: 6 });
   await cluster.run(async () => {
     const [a] = await cluster.form(["a", "b"], { preset: "local" });
-    const map = a.map<number>("mixed");
+    const map = a.map<number>("mixed", ALL);
     await map.update("word", () => "seven" as never);
     await expect(map.add("word")).rejects.toMatchObject({
       code: "ERR_HANDLER",
@@ -101,10 +103,10 @@ test("the function sees only values of the owner, not an old copy", async () => 
   const cluster = new VirtualCluster({ seed: 7 });
   await cluster.run(async () => {
     const [a, b, c] = await cluster.form(["a", "b", "c"], { preset: "local" });
-    await a.map<number>("stock").add("tea", 2);
+    await a.map<number>("stock", ALL).add("tea", 2);
     const seen: unknown[] = [];
     for (const node of [b, c]) {
-      await node.map<number>("stock").update("tea", (pieces = 0) => {
+      await node.map<number>("stock", ALL).update("tea", (pieces = 0) => {
         seen.push(pieces);
         return pieces - 1;
       });
@@ -118,7 +120,8 @@ test("an update after a conflict starts from the merged values", async () => {
   await cluster.run(async () => {
     const [a, b] = await cluster.form(["a", "b"], { preset: "local" });
     const merge = (values: readonly string[][]): string[] => values.flat().toSorted();
-    const carts = (node: HearsayNode) => node.map("carts", { conflict: "observed-remove", merge });
+    const carts = (node: HearsayNode) =>
+      node.map("carts", { ...ALL, conflict: "observed-remove", merge });
     await Promise.all([carts(a).set("ann", ["milk"]), carts(b).set("ann", ["tea"])]);
     await cluster.until(() => [a, b].every((node) => carts(node).all("ann").length === 2));
     await carts(a).update("ann", (items = []) => [...items, "rum"]);
@@ -130,7 +133,7 @@ test("an update after a conflict starts from the merged values", async () => {
 test("a function that hangs holds up its key only until its time is over", async () => {
   const cluster = new VirtualCluster({ seed: 9 });
   await cluster.run(async () => {
-    const map = (await cluster.launch({ name: "a" })).map<number>("stock");
+    const map = (await cluster.launch({ name: "a" })).map<number>("stock", ALL);
     await map.add("tea");
     const begun = cluster.now();
     const ended = async (update: Promise<unknown>) => {
@@ -158,7 +161,7 @@ test("an update can give a value a time to live, also one that it does not chang
   const cluster = new VirtualCluster({ seed: 10 });
   await cluster.run(async () => {
     const [a] = await cluster.form(["a", "b"], { preset: "local" });
-    const map = a.map<number>("sessions");
+    const map = a.map<number>("sessions", ALL);
     await map.update("ann", () => 1);
     await map.update("ann", () => 1, { ttlMs: 2000 });
     await cluster.sleep("1s");
@@ -173,7 +176,7 @@ test("long keys with any characters have an owner", async () => {
   await cluster.run(async () => {
     const [a] = await cluster.form(["a", "b", "c"], { preset: "local" });
     for (let i = 10; i < 20; i++) {
-      expect(await a.map<number>("likes").add(`${i}${"🍵".repeat(50)}`)).toBe(1);
+      expect(await a.map<number>("likes", ALL).add(`${i}${"🍵".repeat(50)}`)).toBe(1);
     }
   });
 });
@@ -185,7 +188,7 @@ test("with a ring of tagged owners, no addition is lost when a member gets the t
     const nodes = await cluster.form(["a", "b"], { preset: "local" });
     const [a, b] = nodes;
     await a.setTags(tags);
-    for (const node of nodes) await node.ring("hearsay.maps", { tags }).ready();
+    for (const node of nodes) await node.ring("hearsay.maps", { ...ALL, tags }).ready();
     await a.map<number>("tickets").add("warm");
     await b.map("tickets").ready();
     const tickets = new Set<string>();
@@ -201,33 +204,35 @@ test("with a ring of tagged owners, no addition is lost when a member gets the t
   });
 });
 
-test.for([{}, { conflict: "observed-remove" }, { policy: "majority" }, { durable: true }] as const)(
-  "an addition keeps the expiry of its key (%o)",
-  async (options) => {
-    const cluster = new VirtualCluster({ seed: 1 });
-    await cluster.run(async () => {
-      const [node] = await cluster.form(
-        ["a"],
-        "durable" in options ? { database: new VirtualDatabase(cluster) } : {},
-      );
-      const logins = node.map<number>("logins", options);
-      for (const key of ["kept", "renewed", "cleared"]) await logins.add(key, 1, { ttlMs: 10_000 });
-      await Promise.all([logins.add("batch", 1, { ttlMs: 10_000 }), logins.add("batch")]);
-      await cluster.sleep("5s");
-      await logins.add("renewed", 1, { ttlMs: 10_000 });
-      expect(await logins.add("kept")).toBe(2);
-      await logins.set("cleared", 1);
-      await logins.add("cleared");
-      await cluster.sleep("4s");
-      expect(logins.size).toBe(4);
-      await cluster.sleep("2s");
-      expect([...logins.keys()].sort()).toEqual(["cleared", "renewed"]);
-      expect(await logins.add("kept")).toBe(1);
-      await cluster.sleep("15s");
-      expect([...logins.keys()].sort()).toEqual(["cleared", "kept"]);
-    });
-  },
-);
+test.for([
+  ALL,
+  { ...ALL, conflict: "observed-remove" },
+  { policy: "majority" },
+  { durable: true },
+] as const)("an addition keeps the expiry of its key (%o)", async (options) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [node] = await cluster.form(
+      ["a"],
+      "durable" in options ? { database: new VirtualDatabase(cluster) } : {},
+    );
+    const logins = node.map<number>("logins", options);
+    for (const key of ["kept", "renewed", "cleared"]) await logins.add(key, 1, { ttlMs: 10_000 });
+    await Promise.all([logins.add("batch", 1, { ttlMs: 10_000 }), logins.add("batch")]);
+    await cluster.sleep("5s");
+    await logins.add("renewed", 1, { ttlMs: 10_000 });
+    expect(await logins.add("kept")).toBe(2);
+    await logins.set("cleared", 1);
+    await logins.add("cleared");
+    await cluster.sleep("4s");
+    expect(logins.size).toBe(4);
+    await cluster.sleep("2s");
+    expect([...logins.keys()].sort()).toEqual(["cleared", "renewed"]);
+    expect(await logins.add("kept")).toBe(1);
+    await cluster.sleep("15s");
+    expect([...logins.keys()].sort()).toEqual(["cleared", "kept"]);
+  });
+});
 
 test("a durable key expires on time although additions follow each other without a pause", async () => {
   const cluster = new VirtualCluster({ seed: 1 });

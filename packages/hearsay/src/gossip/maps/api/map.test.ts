@@ -140,7 +140,10 @@ test("an undecodable value is hidden from readers, and an update does not overwr
   simulate(async ({ node }) => {
     const { decode, watcher } = methodSpies("decode", "watcher");
     decode.mockImplementation(() => JSON.parse("{"));
-    const map = (await node("a")).map<number>("m", { encoding: { ...BYTE, decode } });
+    const map = (await node("a")).map<number>("m", {
+      encoding: { ...BYTE, decode },
+      policy: "all",
+    });
     map.watch(watcher);
     await map.set("k", 1);
     expect([[...map], await map.latest("k"), watcher.mock.calls]).toEqual([[], undefined, []]);
@@ -154,6 +157,7 @@ test("reads, watchers and updates see concurrent values merged", () =>
     const options = {
       conflict: "observed-remove",
       merge: (values: readonly number[]) => values[0]! + values[1]!,
+      policy: "all",
     } as const;
     const [a, b] = [(await node("a")).map("m", options), (await node("b")).map("m", options)];
     const seen: unknown[] = [];
@@ -176,7 +180,7 @@ test.for(["delete", "clear", "close"] as const)(
 
 test("with a slow schema, calls keep their order and time to live, and watchers come first", () =>
   simulate(async (scene) => {
-    const map = (await scene.node("a")).map(slowMap(scene));
+    const map = (await scene.node("a")).map(slowMap(scene), { policy: "all" });
     await map.latest("k");
     expect(
       await Promise.all([
@@ -294,5 +298,5 @@ test("a closed map with a policy starts without it when it is opened again", () 
     await a.map("m", { policy: "majority" }).ready();
     await a.map("m").close();
     expect(await codesOf(a.map("m").take("k"))).toBe("ERR_OPTION");
-    expect(await a.map<number>("m").add("k")).toBe(1);
+    expect(await a.map<number>("m", { policy: "all" }).add("k")).toBe(1);
   }));
