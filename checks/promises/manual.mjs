@@ -35,6 +35,16 @@ const TYPED = /^packages\/|^docs\/(?:recipes\/|production|monitoring|protocols\/
  */
 const OTHER_FIGURES = new Set(["failure-detectors.ts", "scuttlebutt.ts"]);
 
+/**
+ * The pages that need an upgrade step of the changelog, each with the string that the step replaces,
+ * and its replacement. Empty this list with the next baseline.
+ * @type {[path: string, before: string, after: string][]}
+ */
+const UPGRADE_STEPS = [
+  // `add` needs a durable map or a policy.
+  ["docs/http-api.md", "--http 127.0.0.1:7980\n", "--http 127.0.0.1:7980 --map-policy all\n"],
+];
+
 /** The examples and guides import frameworks, and call commands, that only the workspace has. */
 const modules = join(root, "node_modules");
 
@@ -57,6 +67,10 @@ export async function checkManual({ name, work }, assertions) {
   await must("tar", ["-xzf", join(baselineFolder, ARCHIVE)], work);
   symlinkSync(modules, join(work, "node_modules"), "junction");
   writeFileSync(join(work, "package.json"), '{ "type": "module" }');
+  for (const [path, before, after] of UPGRADE_STEPS) {
+    const text = read(join(work, path));
+    if (text !== undefined) writeFileSync(join(work, path), text.replace(before, after));
+  }
   const pages = pagesIn(work);
   await checkTypedExamples(new Map([...pages].filter((page) => isTyped(...page))), assertions);
   const compiler = join(modules, ".bin", "tsc");
