@@ -10,7 +10,7 @@ import type { Conditions } from "./conditions.ts";
 export const SPREAD_MS = 3000;
 /** Several rounds of repair, which is time enough for a connected cluster to spread anything. */
 export const REPAIR_MS = 15_000;
-/** After an instance has joined or closed, the spare replicas are in place within this time. */
+/** After an instance has joined or crashed, the spare replicas are in place within this time. */
 const SPARES_MS = 10_000;
 
 export interface Datum {
@@ -47,9 +47,18 @@ function isOnlyCrash(given: Conditions, crashed: Instance): boolean {
   const others = instances.filter((it) => it !== crashed);
   return (
     given.faultsAround(fromMs, toMs).length === 1 &&
-    others.every(({ endMs, exitMs }) => exitMs < fromMs || toMs < endMs) &&
+    others.every((it) => it.exitMs < fromMs || toMs < it.endMs || leftTwo(given, it, crashed)) &&
     others.some((it) => it.serves(fromMs, toMs))
   );
+}
+
+/** Whether an instance has closed before a crash, and could give its maps to two other instances. */
+function leftTwo(given: Conditions, closer: Instance, crashed: Instance): boolean {
+  const { closeMs, exitMs, release } = closer;
+  const { instances, service } = given.history;
+  const staying = instances.filter((it) => it.serves(closeMs - SPREAD_MS, exitMs));
+  const seeksTwo = service.kind === "node" && release === "current";
+  return seeksTwo && exitMs <= crashed.endMs && staying.length > 1 && hasHandedOver(given, closer);
 }
 
 /** Whether the snapshot of a closed instance is back in the cluster by `atMs`. */

@@ -24,22 +24,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
         1,
   },
 
-  "a shutdown on a slow network gives up the hand-over of a map": {
-    checkers: /^reports have causes$/u,
-    applies: ({ text }, { history: { service } }) =>
-      /waiting for the (?:hand-over of|latest writes to) "/u.test(text) &&
-      service.kind === "node" &&
-      service.latencyMs >= 90,
-  },
-
-  "the only gossip node waits for a peer when it closes a topic or itself": {
-    checkers: /^(?:reports have causes|calls settle)$/u,
-    applies: ({ text, atMs, by }, { history: { service, instances } }) =>
-      service.kind === "gossip" &&
-      /no peer has confirmed the messages|^room\d\.close\(\)/u.test(text) &&
-      instances.every((it) => it === by || !it.runs(atMs)),
-  },
-
   "history: false replays messages that have waited in a connection": {
     checkers: /^no unwanted history$/u,
     applies: ({ sinceMs = 0, atMs }, { history, given }) =>

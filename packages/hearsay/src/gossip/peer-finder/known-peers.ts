@@ -29,6 +29,8 @@ export interface SeedFindings {
    * Whether no other listed node is running, so that this node waits for other nodes to join it.
    */
   readonly isFirst: boolean;
+  /** Whether the seeds or discovery name this node. */
+  readonly isListed?: boolean;
   /** Until this time, running nodes may not have found this node, if it is a restarted seed. */
   readonly awaitsCallUntil?: number;
   /** Whether a node may be running that the overlay does not know. */
@@ -86,6 +88,10 @@ export class KnownPeers {
 
   get isFirst(): boolean {
     return this.#options.findings().isFirst;
+  }
+
+  get isListed(): boolean {
+    return this.#options.findings().isListed === true;
   }
 
   /** Whether a running cluster may still find this node, so that no map counts as new yet. */

@@ -132,6 +132,10 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     return isFirst && this.#openJoins === 0;
   }
 
+  get isListed(): boolean {
+    return this.#table.all.some(({ outcome }) => outcome === "own");
+  }
+
   get silentSeeds(): number {
     return this.#table.silent.length;
   }
@@ -161,8 +165,7 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
 
   /** Whether this node is among its own `seeds`. With discovery, the node itself waits longer. */
   get #isSeed(): boolean {
-    const isListed = this.#table.all.some(({ outcome }) => outcome === "own");
-    return isListed && this.#options.source === "seeds";
+    return this.isListed && this.#options.source === "seeds";
   }
 
   get #progress(): number {

@@ -123,9 +123,10 @@ export class HandOverSearch {
     if (obligations.phase === "open" && log.confirmed >= this.awaited)
       return this.#offerLazily(context);
 
-    // A seed function can return no seeds for a while, so a short-lived node that has seeds
-    // configured waits for its first peer.
-    if ((known.hasHadPeer || isStandalone) && known.isAlone()) {
+    // A seed function can return no seeds for a while, so a node that is not among its own seeds
+    // waits for its first peer.
+    const isOnlySeed = known.isListed && !known.awaitsCall(now);
+    if ((known.hasHadPeer || isStandalone || isOnlySeed) && known.isAlone()) {
       return obligations.phase === "closing"
         ? this.#finish(context)
         : effects.notify({ type: "noPeerLeft" });
