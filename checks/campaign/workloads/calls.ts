@@ -69,7 +69,8 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_MEMORY_LOST: (given, _, atMs) =>
     ruleOf(given.history.service) !== "database" &&
     (!given.isCalm(0, atMs) || given.history.rings.some((it) => it.mayReportLoss(atMs))),
-  ERR_SEPARATED: mayHaveLost,
+  ERR_SEPARATED: (given, by, atMs) =>
+    mayHaveLost(given, by, atMs) || given.lacksSeed(atMs - REPORT_MS, atMs),
   ERR_SNAPSHOT: after("disk"),
   ERR_TICK_SKIPPED: (given, by, atMs) =>
     mayHaveLost(given, by, atMs) || mayHaveHalted(given, by, atMs),

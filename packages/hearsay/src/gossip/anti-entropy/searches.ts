@@ -422,8 +422,10 @@ export class Searches {
 
   /** Called before the first answer to a comparison in a session, which the doubts must precede. */
   onPulled(store: string, peer: PeerId, context: InputContext): void {
-    if (this.#parts.doubts.toTell(store, context.now) === undefined) return;
-    this.#send(peer, this.#ownAnswer(store), context, true);
+    const { doubts, stores } = this.#parts;
+    const isEnding = stores.get(store)?.store.copies?.isEnding === true;
+    if (doubts.toTell(store, context.now)?.some(({ isCovered }) => isEnding || !isCovered))
+      this.#send(peer, this.#ownAnswer(store), context, true);
   }
 
   /**
@@ -550,13 +552,14 @@ export class Searches {
 
   /**
    * A spare can be far behind a writer, so spares are asked only when all replicas in use have
-   * answered that they lack the contents. Any member whose stores are unknown may be a writer. A new
-   * spare may copy any replica.
+   * answered that they lack the contents. So must the members whose stores are unknown, because they
+   * may be writers. A new spare may copy any replica.
    */
   #sourcesOf({ store }: SearchState): readonly PeerId[] {
     const { doubts, replicas, stores } = this.#parts;
     if (stores.find(store).store.isSpare === true) return replicas.of(store);
-    const [writers, { unheard }] = [doubts.writers(store), replicas];
+    const writers = doubts.writers(store);
+    const unheard = replicas.of(store).length > replicas.used(store).length ? replicas.unheard : [];
     if (unheard.length > 0) return [...new Set([...writers, ...unheard])];
     return writers.length > 0 ? writers : replicas.of(store);
   }

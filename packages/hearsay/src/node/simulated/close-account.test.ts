@@ -90,8 +90,12 @@ describe("close() is silent and quick", () => {
 });
 
 describe.for(["node", "gossip"] as const)("on a slow line, close() of a %s", (kind) => {
-  /** Writes 3 MB, which the line carries in 12 s, and closes. */
-  async function closeSlowly(options: { closeTimeoutMs?: number }, diesAtMs = Infinity) {
+  /** Writes what the line carries in 12 s, and closes. */
+  async function closeSlowly(
+    options: { closeTimeoutMs?: number },
+    diesAtMs = Infinity,
+    rate = 2e6,
+  ) {
     const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: 20 } });
     const launch = async (name: string) => {
       const all = { name, seeds: ["near"], ...options };
@@ -102,8 +106,8 @@ describe.for(["node", "gossip"] as const)("on a slow line, close() of a %s", (ki
     return cluster.run(async () => {
       const [near, far] = [await launch("near"), await launch("far")] as [HearsayNode, HearsayNode];
       await Promise.all([near, far].map((node) => node.map("m").ready()));
-      cluster.links.setBandwidth(2e6, around("far"));
-      for (let i = 0; i < 750; i++) await far.map("m").set(`${i}`, "x".repeat(4000));
+      cluster.links.setBandwidth(rate, around("far"));
+      for (let i = 0; i < 750; i++) await far.map("m").set(`${i}`, "x".repeat(rate / 500));
       const began = cluster.now();
       const reports: [seconds: number, message: string][] = [];
       near.on("trouble", () => {});
@@ -117,14 +121,17 @@ describe.for(["node", "gossip"] as const)("on a slow line, close() of a %s", (ki
     });
   }
 
-  test("continues while data moves, and says so before Docker would kill it", async () => {
-    const { keys, reports } = await closeSlowly({});
-    expect([keys, reports]).toEqual([
-      750,
-      [[expect.any(Number), expect.stringContaining("still waiting")]],
-    ]);
-    expect(reports[0]![0]).toBeLessThan(9);
-  });
+  test.for([2e6, 128e3])(
+    "continues while data moves at %i bit/s, and says so in time",
+    async (rate) => {
+      const { keys, reports } = await closeSlowly({}, Infinity, rate);
+      expect([keys, reports]).toEqual([
+        750,
+        [[expect.any(Number), expect.stringContaining("still waiting")]],
+      ]);
+      expect(reports[0]![0]).toBeLessThan(9);
+    },
+  );
 
   test("keeps a timeout that the program has set", async () => {
     const { seconds, reports } = await closeSlowly({ closeTimeoutMs: 8000 });

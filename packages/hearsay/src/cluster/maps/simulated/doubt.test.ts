@@ -120,6 +120,30 @@ test.for(["kill", "lose the host, and restart"])("one crash needs no operator: %
   }),
 );
 
+test("a crash during the first copy of a spare leaves no lasting doubt", () =>
+  scenario(NAMES, async ({ cluster, nodes: [a, b, c] }) => {
+    await a.map("m").ready();
+    await a.map("m").set("k", 1, { copies: 1 });
+    await cluster.kill(a);
+    await cluster.sleep("20s");
+    expect([await complete(b), await complete(c)]).toEqual([1, 1]);
+  }));
+
+test("an open map becomes complete when discovery drops an instance that never answered", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const run = (node: HearsayNode) => (node.on("trouble", () => {}), node.map("m").ready());
+  const app = new VirtualDeployment(cluster, run, { discovery: "stale", reportsExits: false });
+  await cluster.run(async () => {
+    await app.scale(1);
+    await cluster.sleep("8s");
+    await app.recreate();
+    const map = app.nodes[0]!.map("m");
+    await expect(map.ready({ complete: true })).rejects.toThrow("has not reached");
+    await cluster.sleep("30s");
+    await map.ready({ complete: true });
+  });
+});
+
 test("the doubt ends when discovery drops the instance", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const app = new VirtualDeployment(cluster, (node) => node.ready(), { reportsExits: false });

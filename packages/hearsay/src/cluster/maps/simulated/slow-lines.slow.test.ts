@@ -42,8 +42,8 @@ interface Scene {
   readonly near: readonly Node[];
   readonly far: Node;
   readonly open: (node: Node) => Rows;
-  /** Slows the line down, and checks that `work` takes at most twice the time and the bytes. */
-  readonly measure: (work: () => Promise<unknown>) => Promise<void>;
+  /** Slows the line down, and checks that `work` takes at most twice the time and the bytes of its copies. */
+  readonly measure: (work: () => Promise<unknown>, copies?: number) => Promise<void>;
 }
 
 const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
@@ -71,7 +71,7 @@ const SCENES: Record<string, (scene: Scene) => Promise<void>> = {
   async "a hand-over"({ cluster, near, far, open, measure }) {
     await (await open(far).ready()).write();
     const successor = open(near[0]!);
-    await measure(() => far.close());
+    await measure(() => far.close(), 2);
     await cluster.until(() => successor.isComplete, { within: "5s" });
   },
 };
@@ -96,12 +96,12 @@ test.for([
       cluster.links.setLatency(300, around("far"));
       await cluster.sleep("5s");
       const traffic = () => far.stats().totalBytesSent + far.stats().totalBytesReceived;
-      const measure = async (work: () => Promise<unknown>) => {
+      const measure = async (work: () => Promise<unknown>, copies = 1) => {
         cluster.links.setLine("far", BITS_PER_SECOND);
         const [began, before] = [cluster.now(), traffic()];
         await work();
-        expect(cluster.now() - began).toBeLessThan((2 * 8000 * BYTES) / BITS_PER_SECOND);
-        expect(traffic() - before).toBeLessThan(2 * BYTES);
+        expect(cluster.now() - began).toBeLessThan((2 * 8000 * copies * BYTES) / BITS_PER_SECOND);
+        expect(traffic() - before).toBeLessThan(2 * copies * BYTES);
       };
       const open = (node: Node) => new Rows(node, maps, rowBytes);
       await SCENES[name]!({ cluster, near, far, open, measure });

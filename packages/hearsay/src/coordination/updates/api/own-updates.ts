@@ -233,10 +233,10 @@ export class OwnUpdates implements KeyUpdates {
     }
   }
 
-  /** Returns the rows that a call carries, or `undefined` if it neither writes nor takes a turn. */
+  /** Returns the rows that a call carries, or `undefined` if it only gives up its turn. */
   #rowsFor(asked: AskedUpdate): string | undefined {
-    if ("amount" in asked || asked.turn === "take") return this.#local?.rows.ofCall(asked.key);
-    if (asked.turn !== undefined) return undefined;
+    if ("turn" in asked && asked.turn === "pass") return undefined;
+    if ("amount" in asked || asked.turn !== undefined) return this.#local?.rows.ofCall(asked.key);
     return this.#local && (isLarge(asked.before) ? "" : this.#local.rows.ofCall(asked.key));
   }
 

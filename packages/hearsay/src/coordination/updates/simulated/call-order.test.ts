@@ -24,6 +24,10 @@ const CALLS: Record<string, Call> = {
     );
     return value + 10;
   },
+  latest: async (map, key, value) => {
+    expect(await map.latest(key), key).toBe(value);
+    return value;
+  },
   take: async (map, key, value) => {
     expect(await map.take(key), key).toBe(value);
     return undefined;

@@ -7,7 +7,7 @@ import { sized } from "../../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../node/node.ts";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 
-const stock = (node: HearsayNode) => node.map<number>("stock");
+const stock = (node: HearsayNode) => node.map<number>("stock", { policy: "all" });
 
 test.each(["all", "majority"] as const)(
   "with the policy %s, each of many nodes runs its function once",
