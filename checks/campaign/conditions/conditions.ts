@@ -137,6 +137,16 @@ export class Conditions {
     return !seedMachines(service).every(isUp);
   }
 
+  /** Whether a provider has listed an instance that has exited, and no other that runs. */
+  findsOnlyExited(by: Instance, atMs: number): boolean {
+    const { service, instances } = this.history;
+    const listed = instances.filter(
+      (it) =>
+        it !== by && this.listedMs(it) <= by.startMs && by.startMs < it.exitMs + service.dropMs,
+    );
+    return listed.length > 0 && !listed.some((it) => it.runs(atMs));
+  }
+
   /** Whether an instance may belong to a second cluster in a period. */
   mayBeApart({ startMs }: Instance, fromMs: number, toMs = fromMs): boolean {
     return this.splits.some((split) => overlaps(split, startMs) && overlaps(split, fromMs, toMs));

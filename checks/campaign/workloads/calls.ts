@@ -34,16 +34,6 @@ const STALLS = ["pause", "stall", "slow"];
 const isLonely: Cause = (given, _, atMs) =>
   !given.isCalm(atMs - REPORT_MS, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
 
-/** Whether a provider has just listed an instance that has exited, and no other that runs. */
-const findsOnlyExited: Cause = (given, by, atMs) => {
-  const { service, instances } = given.history;
-  const listed = instances.filter(
-    (it) =>
-      it !== by && given.listedMs(it) <= by.startMs && by.startMs < it.exitMs + service.dropMs,
-  );
-  return listed.length > 0 && !listed.some((it) => it.runs(atMs));
-};
-
 const isOfNetwork: Cause = (given, _, atMs) => !given.isConnected(atMs - REPORT_MS, atMs);
 
 const mayHaveHalted: Cause = ({ history }, _, atMs) =>
@@ -63,18 +53,25 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_JOIN: (given, by, atMs) =>
     isLonely(given, by, atMs) ||
     given.lacksSeed(atMs - REPORT_MS, atMs) ||
-    findsOnlyExited(given, by, atMs),
+    given.findsOnlyExited(by, atMs),
   ERR_LINK_BROKEN: isOfNetwork,
   ERR_PATH_STALLED: isOfNetwork,
   ERR_MEMORY_LOST: (given, _, atMs) =>
     ruleOf(given.history.service) !== "database" &&
     (!given.isCalm(0, atMs) || given.history.rings.some((it) => it.mayReportLoss(atMs))),
   ERR_SEPARATED: (given, by, atMs) =>
-    mayHaveLost(given, by, atMs) || given.lacksSeed(atMs - REPORT_MS, atMs),
+    mayHaveLost(given, by, atMs) ||
+    given.lacksSeed(atMs - REPORT_MS, atMs) ||
+    given.findsOnlyExited(by, atMs),
   ERR_SNAPSHOT: after("disk"),
   ERR_TICK_SKIPPED: (given, by, atMs) =>
     mayHaveLost(given, by, atMs) || mayHaveHalted(given, by, atMs),
-  ERR_TIMEOUT: isLonely,
+  ERR_TIMEOUT: (given, by, atMs) =>
+    isLonely(given, by, atMs) ||
+    // In the previous release, the only gossip node waits for a peer.
+    (by.release === "previous" &&
+      given.history.service.kind === "gossip" &&
+      given.history.instances.every((it) => it === by || !it.runs(atMs))),
 };
 
 export const calls: MakeWorkload = (history, given) => ({

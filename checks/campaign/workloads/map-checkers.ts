@@ -6,6 +6,7 @@
 import { clockErrorMs, skewMs } from "../conditions/clocks.ts";
 import type { Conditions } from "../conditions/conditions.ts";
 import { isKept, SPREAD_MS } from "../conditions/copies.ts";
+import { isStatic } from "../plan/plan.ts";
 import { describeCall, hasSucceeded, ms } from "../run/history.ts";
 import type { Call, History } from "../run/history.ts";
 import type { Checker, Violation, Workload } from "../run/workload.ts";
@@ -188,8 +189,19 @@ export function mapCheckers(record: MapRecord): Record<string, Checker> {
           given().mayBeApart(by, fromMs, atMs),
         );
         if (mayBeApart && !values.isDurable) continue;
+        // No member can know of a replica that was opened behind a partition, and an instance that
+        // discovery has dropped no longer counts.
+        const faults = given()
+          .faultsAround(fromMs, atMs)
+          .map(({ kind }) => kind);
+        const mayBeDropped =
+          !isStatic(history.service) &&
+          (faults.includes("offline") || history.service.find === "postgres");
+        const isKnown = ({ ready }: typeof replica): boolean =>
+          given().isConnected(fromMs, atMs) ||
+          (!mayBeDropped && given().isConnected(ready.calledMs, ready.settledMs));
         const hasSource = sources.some(
-          (it) => it.replica.by !== replica.by && isOpen(it.replica, atMs),
+          (it) => it.replica.by !== replica.by && isOpen(it.replica, atMs) && isKnown(it.replica),
         );
         const isDue = (write: Write): boolean => {
           const { settledMs, by } = write.call;

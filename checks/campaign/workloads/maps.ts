@@ -71,7 +71,7 @@ function tables<Value extends Table>(kind: TableKind<Value>): MakeWorkload {
       open(app) {
         const handles = values.handlesOf(app);
         const write = (
-          { name, value }: Replica<Value>,
+          { name, value, ready }: Replica<Value>,
           key: string,
           lifeMs: number,
           copies: Write["copies"] = 0,
@@ -91,7 +91,9 @@ function tables<Value extends Table>(kind: TableKind<Value>): MakeWorkload {
             !history.instances.some((it) => it !== app.instance && it.serves(fromMs, toMs));
           const verb = key === "*" ? "destroy" : lifeMs === 0 ? "delete" : "set";
           const what = `${name}.${verb}(${key}, #${made.id}, ${JSON.stringify({ ...options, lifeMs })})`;
-          const terms = key === "*" ? {} : { timeoutMs: TIMEOUT_MS, mayLack };
+          // A deletion from a set waits for the first copy, which has no timeout.
+          const awaitsCopy = lifeMs === 0 && prefix === "set" && ready.settledMs === Infinity;
+          const terms = key === "*" || awaitsCopy ? {} : { timeoutMs: TIMEOUT_MS, mayLack };
           const { call, settled } = app.begin(what, perform, terms);
           writes.push(Object.assign(made, { call }));
           return settled;

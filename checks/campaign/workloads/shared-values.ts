@@ -148,7 +148,9 @@ export class SharedValues<Value extends Shared, Contents> {
     const mayLack = (_: number, toMs: number): boolean =>
       replica.closedMs <= toMs ||
       !this.#given().isCalm(0, toMs) ||
-      this.#given().hasSilentEntry(fromMs, toMs);
+      this.#given().hasSilentEntry(fromMs, toMs) ||
+      this.#given().lacksSeed(fromMs, toMs) ||
+      this.#given().findsOnlyExited(app.instance, toMs);
     const { call, settled } = app.begin(`${name}.ready()`, load, { mayLack });
     const replica = { name, by: app.instance, value, ready: call, closedMs: Infinity };
     this.replicas.push(replica);

@@ -3,14 +3,22 @@
  * @see missing-replicas.ts
  * @module
  */
-import type { DirectoryInput, Instant, PeerId } from "../../core/kernel/index.ts";
+import type { DirectoryInput, Instant, PeerId, Peers } from "../../core/kernel/index.ts";
+import type { HostedStores } from "./hosted-stores.ts";
 import type { MissingReplica, SyncResponse } from "./messages.ts";
 import { MissingReplicas } from "./missing-replicas.ts";
 import type { MayRun } from "./missing-replicas.ts";
-import type { AntiEntropyParts } from "./parts.ts";
+import type { ListedReplicas } from "./replicas.ts";
 import { MAX_MISSING } from "./wire.ts";
 
-type Parts = Pick<AntiEntropyParts, "name" | "peers" | "replicas" | "stores" | "members">;
+/** See `AntiEntropyParts`. */
+interface Parts {
+  readonly name: string;
+  readonly peers: Peers;
+  readonly replicas: ListedReplicas;
+  readonly stores: HostedStores;
+  members(): PeerId[];
+}
 
 export class Doubts {
   readonly missing: MissingReplicas;

@@ -10,7 +10,10 @@ import type { Instant } from "../../core/kernel/index.ts";
 import type { Unconfirmed } from "../../runtime/subsystem/subsystem.ts";
 import { absentSinceOf } from "../subsystems/absent-instances.ts";
 import type { MadeSubsystems } from "../subsystems/make-subsystems.ts";
-import type { ShutdownNode } from "./shutdown-steps.ts";
+import type { Subsystems } from "../subsystems/subsystems.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
+
+type ShutdownNode = Pick<NodeSubsystemHost, "running"> & { readonly subsystems: Subsystems };
 
 type Row = (node: ShutdownNode, absentSince: number) => readonly Unconfirmed[] | undefined;
 

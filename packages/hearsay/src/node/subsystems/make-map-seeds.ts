@@ -9,24 +9,23 @@ import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { NodeSubsystemHost } from "../running/running-node.ts";
 
-/**
- * @param mayBeSeed whether the node has no discovery. With discovery, the node itself becomes ready
- * only after the wait.
- */
+/** With discovery, the node itself becomes ready only after the wait, so its maps do not wait. */
 export function makeMapSeeds(
   host: NodeSubsystemHost,
   clock: Clock,
   readiness: Pick<Readiness, "by">,
-  mayBeSeed: boolean,
+  source: "discovery" | "seeds" | "none",
 ): MapSeeds {
   const isOwnSeed = (): boolean => {
     const { agreement, machine } = host.need();
-    // The only seed may have reached itself under an address that it does not advertise.
+    // The only seed may have reached itself under an address that it does not advertise. A node
+    // without seeds may be the seed of others, until its program joins it to one of them.
+    const mayBeSeed = source === "seeds" || (source === "none" && !agreement.seeds.hasAddresses);
     return agreement.seeds.has(machine.address) || (mayBeSeed && readiness.by === "first");
   };
   return {
     awaitsCall: () =>
-      mayBeSeed &&
+      source !== "discovery" &&
       host.running?.agreement.seeds.mapsAwaitCall(readiness.by === "joined", clock.now()) ===
         true &&
       isOwnSeed(),

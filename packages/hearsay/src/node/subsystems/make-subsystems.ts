@@ -209,7 +209,12 @@ function makeMaps(
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,
-    seeds: makeMapSeeds(host, ports.clock, readiness, !discovery),
+    seeds: makeMapSeeds(
+      host,
+      ports.clock,
+      readiness,
+      discovery ? "discovery" : seeds.length > 0 ? "seeds" : "none",
+    ),
     trouble: (error) => host.trouble(error),
     ready: (map, from) => host.emit({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {

@@ -6,7 +6,7 @@ import { catchUpSpare } from "./spare-catch-up.ts";
 function catchingUp(replicas: Record<string, "writer" | "spare">, arrivingUntil = 0) {
   const pulls = new Map<string, number>();
   const isInFlight = (): boolean => now < arrivingUntil;
-  const store = { transfer: { pulls, isInFlight, mayGoOn: isInFlight } };
+  const store = { transfer: { pulls, isInFlight, mayGoOn: isInFlight, completeSource: "" } };
   let [now, isDone] = [0, false];
   let timer: { at: number; run: () => void } | undefined;
   const host = {
@@ -20,6 +20,7 @@ function catchingUp(replicas: Record<string, "writer" | "spare">, arrivingUntil 
   };
   catchUpSpare(host as unknown as NodeMapHost, "m", () => (isDone = true));
   return {
+    transfer: store.transfer,
     answer: (replica: string) => expect(pulls.delete(replica), `${replica} was asked`).toBe(true),
     isDoneAfter(ms: number): boolean {
       for (const end = now + ms; now < end; now++) {
@@ -38,6 +39,16 @@ test("a spare waits for a silent writer, but only a second for a silent spare", 
   expect(spare.isDoneAfter(5000)).toBe(false);
   spare.answer("ann");
   expect(spare.isDoneAfter(20)).toBe(true);
+});
+
+test.for([
+  ["bob", true],
+  ["cee", false],
+] as const)("a complete copy from %s ends the wait for a silent writer: %s", ([source, isDone]) => {
+  const spare = catchingUp({ ann: "writer", bob: "writer", cee: "spare" });
+  spare.answer(source);
+  spare.transfer.completeSource = source;
+  expect(spare.isDoneAfter(3000)).toBe(isDone);
 });
 
 test("a spare waits for another spare whose rows are still arriving", () => {

@@ -52,7 +52,11 @@ export function catchUpSpare(
     for (const [source, pull] of pulls) {
       if (isOpen && awaited.includes(source) && !store.isReportedFull) pull.advance(store);
       else pulls.delete(source);
-      if (pull.isDone) pulls.delete(source);
+      if (!pull.isDone) continue;
+      pulls.delete(source);
+      // As in a search, one complete copy that a program uses is enough.
+      if (store.transfer.completeSource !== source || !used.includes(source)) continue;
+      for (const other of pulls.keys()) if (!first.includes(other)) pulls.delete(other);
     }
     if (pulls.size > 0)
       return void host.after(waitMs, () => poll(Math.min(2 * waitMs, LONGEST_POLL_MS)));

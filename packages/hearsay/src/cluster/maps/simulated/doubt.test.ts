@@ -54,6 +54,16 @@ describe("while the only user is cut off", () => {
     }),
   );
 
+  test("neither does a map that is closed and reopened while it waits for that user", () =>
+    scenario(NAMES, async (scene) => {
+      const [a, b, c] = scene.nodes;
+      await use(scene.cluster, a);
+      await cutOff(scene, 0);
+      for (const node of [b, c]) void node.map("m").close();
+      await scene.cluster.sleep(0);
+      expect(await Promise.all([b, c].map(complete))).toEqual([REFUSED, REFUSED]);
+    }));
+
   test("the doubt survives the replacement of all members, until forceLeave", () =>
     scenario(NAMES, async (scene) => {
       const [a, b, c] = scene.nodes;

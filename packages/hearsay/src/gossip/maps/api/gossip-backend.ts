@@ -28,6 +28,7 @@ export interface ReplicaCloser {
   drop(store: string, closed: Error, keepSnapshot: boolean): Promise<void>;
   /** Cancels the pending close of a store. Returns whether there is such a store. */
   cancel(store: string, reference: ReplicaReference): boolean;
+  /** Whether a store is a spare, or has not caught up since it was one. */
   isSpare(store: string): boolean;
   /** Calls back when a store that was a spare is as complete as a new replica would be. */
   catchUp(store: string, done: () => void): void;
