@@ -96,9 +96,10 @@ test("closed maps free their copies until two replicas are left", () =>
     expect([a.map("m").view().holders.length, reports]).toEqual([1, []]);
   }));
 
-test("a paused member delays the second copy by about a second, and causes no report", () =>
+test("a paused member delays all second copies by about a second, and causes no report", () =>
   scenario(NAMES, async ({ cluster, nodes: [a, b, c], reports }) => {
-    await Promise.all([a, b].map(write));
+    for (let i = 0; i < 300; i++)
+      await Promise.all([a, b].map((node) => node.map(`${i}`).set("k", 1)));
     await cluster.sleep("30s");
     cluster.pause(c, "20s");
     const began = cluster.now();
