@@ -33,18 +33,6 @@ export const EXPECTED: Readonly<Record<string, Expected>> = {
       instances.every((it) => it === by || !it.runs(atMs)),
   },
 
-  "a snapshot that no program has opened since a restart stays on its disk": {
-    checkers: /(?:kept writes|complete copy|counters are exact)$/u,
-    applies: ({ atMs, call }, { history: { service, instances } }) =>
-      service.diskMs > 0 &&
-      call !== undefined &&
-      instances.some(({ startMs }) => call.by.exitMs <= startMs && startMs < atMs) &&
-      instances.every(({ endMs, startMs }) => startMs > call.settledMs || endMs < atMs) &&
-      !instances.some(
-        (it) => it !== call.by && it.readyMs < call.by.closeMs && it.endMs > call.by.exitMs,
-      ),
-  },
-
   "history: false replays messages that have waited in a connection": {
     checkers: /^no unwanted history$/u,
     applies: ({ sinceMs = 0, atMs }, { history, given }) =>

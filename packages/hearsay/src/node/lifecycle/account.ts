@@ -27,7 +27,7 @@ const ACCOUNT: Readonly<Record<keyof MadeSubsystems, Row | Exempt>> = {
   requests: "its callers get the outcome",
   rowCalls: "its callers get the outcome",
   serf: "its callers get the outcome",
-  // A ring has committed each vote, tick and lock before its caller goes on.
+  // Votes, ticks and locks are committed before their calls resolve.
   groups: "its callers get the outcome",
   rings: "its callers get the outcome",
   singles: "its callers get the outcome",
