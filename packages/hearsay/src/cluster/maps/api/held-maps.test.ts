@@ -84,6 +84,7 @@ test("closeUnused spares maps that are asked for, written, watched or have a pol
     node.map("unused");
     node.map("watched").watch(() => {});
     node.map("policy", { policy: "majority" });
+    node.map("policy all", { policy: "all" });
     for (let i = 0; i < 2; i++) {
       node.map("asked");
       await written.set("k", i);
@@ -91,5 +92,5 @@ test("closeUnused spares maps that are asked for, written, watched or have a pol
       await cluster.sleep("3500ms");
     }
   });
-  expect(namesAt(node)).toEqual(["asked", "policy", "watched", "written"]);
+  expect(namesAt(node)).toEqual(["asked", "policy", "policy all", "watched", "written"]);
 });

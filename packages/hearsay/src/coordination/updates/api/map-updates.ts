@@ -202,7 +202,12 @@ export class MapUpdates {
   /** Whether the program has named a policy, which may be "all", for the map or for all maps. */
   hasChoice(store: string): boolean {
     const ofRing = this.#node.rings.find(UPDATE_REQUESTS)?.options.isDefault === false;
-    return ofRing || this.#entries.get(store)?.policy !== undefined;
+    return ofRing || this.hasOwnPolicy(store);
+  }
+
+  /** Whether the program has named a policy, which may be "all", for this map. */
+  hasOwnPolicy(store: string): boolean {
+    return this.#entries.get(store)?.policy !== undefined;
   }
 
   isLeader(store: string): boolean {

@@ -36,6 +36,10 @@ export class QuorumBackend extends GossipBackend {
     return this.#updates.hasPolicy(this.storeName);
   }
 
+  get hasOwnPolicy(): boolean {
+    return this.#updates.hasOwnPolicy(this.storeName);
+  }
+
   get lacksChoice(): boolean {
     return !this.#updates.hasChoice(this.storeName);
   }

@@ -47,6 +47,8 @@ export interface MapBackend {
   /** Whether the map is migrating to the database, or `undefined` if the backend never migrates. */
   readonly isMigrating?: boolean;
   readonly hasPolicy?: boolean;
+  /** Whether the program has opened the map with the option `policy`, which may be "all". */
+  readonly hasOwnPolicy?: boolean;
   /** Whether the program has not chosen what updates do in a partition. @default false */
   readonly lacksChoice?: boolean;
   open(listener: BackendListener, options: BackendOptions): void;
