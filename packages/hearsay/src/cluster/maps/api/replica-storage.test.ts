@@ -21,7 +21,12 @@ function storageOf(store: Partial<SnapshotStore>) {
     await nextIteration();
     return due.map(([, ms]) => ms);
   };
-  return { storage, fire };
+  /** Fires timers until none is left, and returns the sum of their delays. */
+  const fireAll = async (): Promise<number> => {
+    const [ms] = await fire();
+    return ms === undefined ? 0 : ms + (await fireAll());
+  };
+  return { storage, fire, fireAll };
 }
 
 test("all users share one scan, which is repeated a second after a failure", async () => {
@@ -37,9 +42,9 @@ test("all users share one scan, which is repeated a second after a failure", asy
 
 test("a read that has timed out is not repeated, and its result is used once", async () => {
   const answers: ((bytes: Uint8Array) => void)[] = [];
-  const { storage, fire } = storageOf({ read: () => new Promise((end) => answers.push(end)) });
+  const { storage, fireAll } = storageOf({ read: () => new Promise((end) => answers.push(end)) });
   const first = storage.read("m").catch(String);
-  expect([await fire(), await first]).toEqual([[10_000], expect.stringContaining("not answered")]);
+  expect([await fireAll(), await first]).toEqual([10_000, expect.stringContaining("not answered")]);
   answers[0]?.(Uint8Array.of(1));
   expect([await storage.read("m"), answers.length]).toEqual([Uint8Array.of(1), 1]);
   void storage.read("m");
@@ -82,11 +87,20 @@ test("a failed access blocks neither later accesses nor reads, and leaves no tim
   expect(await fire()).toEqual([]);
 });
 
+test("a pause of the process, which fires every pending timer, does not time a read out", async () => {
+  const { promise, resolve } = Promise.withResolvers<Uint8Array>();
+  const { storage, fire } = storageOf({ read: () => promise });
+  const read = storage.read("m");
+  await fire();
+  resolve(Uint8Array.of(1));
+  expect([await read, await fire()]).toEqual([Uint8Array.of(1), []]);
+});
+
 test("a read behind a hanging write times out", async () => {
-  const { storage, fire } = storageOf({});
+  const { storage, fireAll } = storageOf({});
   void storage.inOrder("m", () => new Promise(() => {}));
   const read = storage.read("m").catch(String);
-  expect(await fire()).toEqual([10_000]);
+  expect(await fireAll()).toBe(10_000);
   expect(await read).toContain("not answered");
 });
 

@@ -16,6 +16,11 @@ import { noop } from "../../../runtime/noop.ts";
  */
 const READ_TIMEOUT_MS = 10_000;
 /**
+ * The timeout is counted in steps of this length. A call cannot proceed while the process is paused,
+ * and a pause of any length then uses up only one step.
+ */
+const STEP_MS = 1000;
+/**
  * The retry delay is short, because the node neither votes nor offers its snapshots until the call
  * succeeds.
  */
@@ -93,12 +98,20 @@ export class ReplicaStorage {
   /** Waits for a call of the store. Rejects if the call takes too long or the node stops. */
   inTime<T>(call: T | Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const cancel = this.#after(
-        READ_TIMEOUT_MS,
-        () => reject(new Error(`the store has not answered within ${READ_TIMEOUT_MS} ms`)),
-        () => reject(new Error("the node has stopped")),
-      );
-      void Promise.resolve(call).then(resolve, reject).then(cancel);
+      let cancel: () => void;
+      const wait = (leftMs: number): void => {
+        if (leftMs <= 0)
+          return reject(new Error(`the store has not answered within ${READ_TIMEOUT_MS} ms`));
+        cancel = this.#after(
+          STEP_MS,
+          () => wait(leftMs - STEP_MS),
+          () => reject(new Error("the node has stopped")),
+        );
+      };
+      wait(READ_TIMEOUT_MS);
+      void Promise.resolve(call)
+        .then(resolve, reject)
+        .then(() => cancel());
     });
   }
 

@@ -60,7 +60,8 @@ async function readAllWith(fault: () => Promise<never>) {
   await nextIteration();
   let rounds = 0;
   for (const timer of timers) {
-    if (++rounds > 6) break;
+    // Three attempts: each has ten steps of its timeout, and the delay of the retry.
+    if (++rounds > 33) break;
     timers.delete(timer);
     timer();
     await nextIteration();
