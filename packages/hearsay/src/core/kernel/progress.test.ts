@@ -56,6 +56,15 @@ describe("a delivery window", () => {
     expect(window.bytes).toBeGreaterThan(250 * 600);
   });
 
+  test("grows again on a longer path although single messages exceed it", () => {
+    const window = measured(1);
+    window.onAcknowledged(30 * KIB, 720);
+    expect(window.bytes).toBeLessThan(30 * KIB);
+    window.onAcknowledged(0, 600, true);
+    window.onAcknowledged(30 * KIB, 720);
+    expect(window.bytes).toBeGreaterThan(40 * KIB);
+  });
+
   test("does not take the queue of other senders for a long path", () => {
     const window = measured(100);
     transfer(window, 250, 2000);

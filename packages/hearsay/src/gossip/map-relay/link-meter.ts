@@ -37,6 +37,8 @@ interface Mark {
   /** The value of `sentBytes` at the mark. */
   readonly sentBytes: number;
   readonly inFlightBytes: number;
+  /** Whether the next message fills the whole window. */
+  readonly isExceeded: boolean;
 }
 
 export class LinkMeter {
@@ -81,13 +83,15 @@ export class LinkMeter {
     return hasPart && (this.slowBytesPerMs > 0 || this.isOverdue(now));
   }
 
-  mark(at: Instant): void {
+  /** @param nextBytes the size of the message that follows the mark, if it is known */
+  mark(at: Instant, nextBytes = 0): void {
     const { sentBytes } = this;
     const inFlightBytes = sentBytes - this.acknowledgedBytes;
     this.latest = (this.latest + 1) >>> 0;
     this.markedBytes = sentBytes;
     this.markedAt = at;
-    this.marks.push({ number: this.latest, at, sentBytes, inFlightBytes });
+    const isExceeded = nextBytes >= this.window.bytes;
+    this.marks.push({ number: this.latest, at, sentBytes, inFlightBytes, isExceeded });
   }
 
   /** Acknowledges a mark and all earlier marks. Returns false if the mark was not awaited. */
@@ -95,11 +99,11 @@ export class LinkMeter {
     const index = (number - (this.marks.first?.number ?? 0)) >>> 0;
     if (index >= this.marks.size) return false;
     for (let i = 0; i < index; i++) this.marks.shift();
-    const { at, sentBytes, inFlightBytes } = this.marks.shift() as Mark;
+    const { at, sentBytes, inFlightBytes, isExceeded } = this.marks.shift() as Mark;
     const ms = now - at;
     this.shortestMs = Math.min(this.shortestMs ?? ms, ms);
     this.acknowledgedBytes = sentBytes;
-    this.window.onAcknowledged(inFlightBytes, ms);
+    this.window.onAcknowledged(inFlightBytes, ms, isExceeded);
     if (ms - this.shortestMs > LATE_MS) this.queuedAt = now;
     const rate = inFlightBytes / (ms - this.shortestMs);
     const isSlow = this.#isLate(ms) && inFlightBytes >= SAMPLE_BYTES && rate < SLOW_BYTES_PER_MS;

@@ -229,7 +229,8 @@ export class PacedLink {
       if (isMetered && meter.isFull && !isPaced) return;
       // Send a mark before a long message, because the next mark will be delayed behind that
       // message.
-      if (isMetered && !meter.isAwaiting && bytes > 2 * meter.window.partBytes) this.#mark(context);
+      if (isMetered && !meter.isAwaiting && bytes > 2 * meter.window.partBytes)
+        this.#mark(context, bytes);
       this.queue.shift();
       this.queuedBytes -= bytes;
       this.unwrittenBytes += bytes;
@@ -277,8 +278,8 @@ export class PacedLink {
     this.ends.clear();
   }
 
-  #mark(context: RelayContext): void {
-    this.meter.mark(context.now);
+  #mark(context: RelayContext, nextBytes?: number): void {
+    this.meter.mark(context.now, nextBytes);
     this.#sendReport(context);
   }
 
