@@ -166,6 +166,18 @@ describe("a node with ancestors", () => {
     expect(tries).toEqual([[`ask ${parent}`], [`ask ${parent} in session`]]);
   });
 
+  test("turns to the next ancestor when its parent is a spare that still searches after three tries", () => {
+    const all = peers(200);
+    const node = new ScriptedSearch(all).set({ near: all, spares: all }).begin();
+    const [parent = 0] = askedIn(node.take());
+    const tries = peers(3).map(() => askedIn(nextTry(node.answer(parent, "searching")).take()));
+    expect(tries.map((asked) => asked.map((peer) => peer === parent))).toEqual([
+      [],
+      [true],
+      [false],
+    ]);
+  });
+
   test("turns to the next ancestor when its parent is still opening after three tries", () => {
     const [node, parent] = child();
     const tries = peers(3).map(() => askedIn(nextTry(node.answer(parent, "opening")).take()));

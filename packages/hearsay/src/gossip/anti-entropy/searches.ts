@@ -579,7 +579,9 @@ export class Searches {
     for (const peer of ancestorsOf(state.store, name, near, (one) => peers.nameOf(one))) {
       const answer = state.answers.get(peer)?.state;
       const isSilent = state.unanswered.has(peer);
-      const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
+      // A searching spare may be waiting for a hand-over that another member has completed.
+      const isWaitingSpare = answer === "searching" && !replicas.used(state.store).includes(peer);
+      const isSlow = (answer === "opening" || isWaitingSpare) && state.tries > THOROUGH_EVERY;
       if (answer === "closed" || answer === "full" || isSlow) continue;
       if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
         this.#ask(state, peer, isThorough && answer === "complete", context);
