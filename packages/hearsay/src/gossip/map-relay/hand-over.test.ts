@@ -64,7 +64,7 @@ test("the nearest neighbour is asked first, and all others if it is silent", () 
   ]);
 });
 
-test("one confirmation is enough, and the node then releases its links", () => {
+test("one confirmation is enough if the others refuse, and the node then releases its links", () => {
   const node = answer(answer(closing("ab").run(300), "a", "complete"), "b", "refused").clear();
   expect(node.run(25).take()).toEqual([
     "mapsHandedOver",
@@ -73,6 +73,46 @@ test("one confirmation is enough, and the node then releases its links", () => {
     "b: leave",
     "unlink b",
   ]);
+});
+
+describe("a second confirmation", () => {
+  const confirmed = (names: string) => answer(closing(names), "a", "complete").run(25);
+
+  test("is requested from one further neighbour, and lets the node exit", () => {
+    const node = confirmed("abc");
+    expect(mayExit(node)).toBe(false);
+    expect(node.takeSent("handOver", "c")).toEqual([]);
+    expect(mayExit(answer(node, "b", "complete").run(25))).toBe(true);
+  });
+
+  test("is requested only after every map has its first confirmation", () => {
+    const node = writer().create("other").set("k", {}, "other").join("ab").shutDown();
+    const [first, second] = node.takeSent("handOver", "a");
+    answer(answer(node, "a", "complete", first), "a", "comparing", second).run(100);
+    expect(node.takeSent("handOver", "b")).toEqual([]);
+    expect(answer(node, "a", "complete", second).run(25).takeSent("handOver", "b")).toHaveLength(2);
+  });
+
+  test("is awaited for a second if the other neighbours are silent", () => {
+    expect(confirmed("ab").run(2000).timeline("mapsHandedOver")).toEqual([
+      "mapsHandedOver at 1050",
+    ]);
+  });
+
+  test("is awaited for half of the timeout while a neighbour fetches the rows", () => {
+    const node = answer(confirmed("ab"), "b", "comparing");
+    expect(node.run(8000).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 4025"]);
+  });
+
+  test("does not cost the first confirmation if its sender leaves gracefully", () => {
+    expect(mayExit(confirmed("ab").receive("a", { type: "leave" }).run(2000))).toBe(true);
+  });
+
+  test("becomes the first confirmation if the successor crashes", () => {
+    const node = confirmed("ab").lose("a").run(7000);
+    expect(mayExit(node)).toBe(false);
+    expect(mayExit(answer(node, "b", "complete").run(25))).toBe(true);
+  });
 });
 
 test("a closed node has no timer, accepts no neighbour, and advertises no map", () => {
@@ -98,7 +138,7 @@ test("each map needs its own confirmation, and only unconfirmed maps are request
   expect(mayExit(answer(node, "a", "complete").run(2000))).toBe(false);
   const requests = node.join("b").run(25).takeSent("handOver", "b");
   expect(requests).toMatchObject([{ store: "map" }]);
-  expect(mayExit(answer(node, "b", "complete", requests[0]).run(25))).toBe(true);
+  expect(mayExit(answer(node, "b", "complete", requests[0]).run(2000))).toBe(true);
 });
 
 test("an answer to no request is ignored", () => {
@@ -145,11 +185,12 @@ describe("rows that another replica once had", () => {
     },
   );
 
-  test("need no second confirmation when further writes arrive", () => {
+  test("need no new confirmation when further writes arrive", () => {
     const node = reader().join("b");
     const [request] = node.takeSent("handOver", "a");
     node.receive("b", node.news("l")).receive("b", { ...node.news("m"), type: "offer", ticket: 7 });
-    expect(mayExit(answer(node.run(100), "a", "complete", request).run(25))).toBe(true);
+    answer(node.run(100), "a", "complete", request).run(25);
+    expect(mayExit(answer(node, "b", "refused").run(25))).toBe(true);
   });
 
   test("do not delay a node whose peers have all exited", () => {
@@ -200,10 +241,14 @@ describe("the request of another node", () => {
     expect(node.run(1000).takeLines("mapSkipped", "handOverAnswer")).toEqual(["mapSkipped map"]);
   });
 
-  test("is answered by a closing node only if the sender has a lower name, or stays", () => {
+  test("is accepted by a closing node only if the sender has a lower name, or stays", () => {
     const node = closing("ayz").receive("a", request).receive("y", request);
     node.receive("z", { ...request, ticket: STAYING_TICKET });
-    expect(node.takeLines("handOverAnswer")).toEqual(["a: comparing", "z: comparing"]);
+    expect(node.takeLines("handOverAnswer")).toEqual([
+      "a: comparing",
+      "y: refused",
+      "z: comparing",
+    ]);
   });
 
   test.for([0, 100])(

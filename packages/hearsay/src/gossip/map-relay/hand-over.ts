@@ -4,15 +4,19 @@
  *
  * Invariant: `advance` returns true only if, for each map with rows, a current neighbour has
  * confirmed the map's current version. This applies whichever node wrote the rows, because a node
- * that once had them may have exited. One confirmation is enough, so a crash of that neighbour can
- * still lose the rows. `MapRelay` also lets a node exit if it is alone, or at the timeout.
+ * that once had them may have exited. `MapRelay` also lets a node exit if it is alone, or at the
+ * timeout.
+ *
+ * Once every map has a confirmation, the node seeks a second one, so that the rows survive the crash
+ * of one neighbour. No data is lost without such a crash, so the node gives up if no further
+ * neighbour answers, and at the latest after half of the timeout.
  *
  * Nodes that close together must not rely on each other. Confirming another node's rows therefore
- * raises this node's version, and a closing node answers only nodes with a lower name. The rows
+ * raises this node's version, and a closing node accepts only nodes with a lower name. The rows
  * thus move to the closing node with the highest name, which needs a neighbour that keeps running.
  * @module
  */
-import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { AntiEntropyMessage, HandOverAnswer } from "../anti-entropy/index.ts";
 import type { MapStore } from "../maps/protocol/index.ts";
@@ -41,11 +45,18 @@ const ANSWER_MS = 50;
  * timeout.
  */
 const FIRST_SHARE = 1 / 32;
+/**
+ * The share of the timeout after which second copies are abandoned, and the hand-over of messages
+ * begins even if maps are unconfirmed. Second copies therefore never compete with messages.
+ */
+export const MAPS_SHARE = 0.5;
 
 interface Request {
   /** The version that a confirmation must cover, which is also the request's ticket. */
   readonly version: number;
   readonly answers: Map<PeerId, HandOverAnswer["state"] | "asked">;
+  /** Whether a neighbour has confirmed, and has left gracefully during the second copies. */
+  hasFormerSuccessor: boolean;
 }
 
 export class MapHandOver {
@@ -56,10 +67,19 @@ export class MapHandOver {
   private askedAt = 0 as Instant;
   private nextAt = 0 as Instant;
   private readonly intervalMs: number;
+  private readonly secondCopiesUntil: Instant;
+  /** Whether every map has its first confirmation. */
+  private seeksSecond = false;
 
-  constructor(neighbours: MapNeighbours, timeoutMs: number) {
+  constructor(neighbours: MapNeighbours, timeoutMs: number, now: Instant) {
     this.#neighbours = neighbours;
     this.intervalMs = FIRST_SHARE * timeoutMs;
+    this.secondCopiesUntil = later(now, MAPS_SHARE * timeoutMs);
+  }
+
+  /** The time at which `advance` abandons the second copies. */
+  get deadline(): Instant {
+    return this.seeksSecond ? this.secondCopiesUntil : NEVER;
   }
 
   /**
@@ -67,7 +87,21 @@ export class MapHandOver {
    * @param favourite the neighbour that most probably has this node's latest writes
    */
   advance(stores: readonly MapStore[], favourite: PeerId, context: RelayContext): boolean {
-    const pending = stores.filter((store) => this.#lacksConfirmation(store));
+    const withRows = stores.filter(({ index }) => index.tree.size > 0);
+    const unconfirmed = withRows.filter(
+      (store) => this.#confirmationsOf(store) === 0 && !this.#requestOf(store).hasFormerSuccessor,
+    );
+    this.seeksSecond = unconfirmed.length === 0;
+    if (context.now >= this.deadline) return true;
+    const pending = this.seeksSecond
+      ? withRows.filter((store) => this.#confirmationsOf(store) < 2)
+      : unconfirmed;
+    if (pending.length === 0) return true;
+    this.#ask(pending, favourite, context);
+    return this.seeksSecond && !pending.some((store) => this.#mayGetSecond(store, context));
+  }
+
+  #ask(pending: readonly MapStore[], favourite: PeerId, context: RelayContext): void {
     const further = this.#candidates(favourite).slice(0, this.#countDue(pending, context));
     for (const peer of further) this.asked.add(peer);
     if (further.length > 0)
@@ -82,7 +116,19 @@ export class MapHandOver {
         this.#neighbours.send(peer, pullRequest(store, version), context);
       }
     }
-    return pending.length === 0;
+  }
+
+  /** Whether a further neighbour is copying the store, or may still answer a request. */
+  #mayGetSecond(store: MapStore, { now }: RelayContext): boolean {
+    const { answers } = this.#requestOf(store);
+    const isRecent = now - this.askedAt < RESPONSE_MS;
+    for (const [peer, link] of this.#neighbours.links) {
+      const answer = answers.get(peer);
+      if (answer === undefined || answer === "comparing" || answer === "searching") return true;
+      // A request may be waiting behind writes.
+      if (answer === "asked" && (isRecent || (link.isAwaiting && !link.isSilent))) return true;
+    }
+    return isRecent && this.#neighbours.isDialing(now);
   }
 
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId): void {
@@ -92,6 +138,16 @@ export class MapHandOver {
 
   hasAsked(peer: PeerId): boolean {
     return this.asked.has(peer);
+  }
+
+  /**
+   * Called before a neighbour that leaves gracefully is forgotten. That neighbour keeps running or
+   * has handed its rows over, so the wait for second copies must not cost its confirmations.
+   */
+  onLeave(peer: PeerId): void {
+    if (!this.seeksSecond) return;
+    for (const request of this.requests.values())
+      request.hasFormerSuccessor ||= request.answers.get(peer) === "complete";
   }
 
   forget(peer: PeerId): void {
@@ -133,16 +189,16 @@ export class MapHandOver {
     return count;
   }
 
-  #lacksConfirmation(store: MapStore): boolean {
+  #confirmationsOf(store: MapStore): number {
     const { answers } = this.#requestOf(store);
-    return store.index.tree.size > 0 && ![...answers.values()].includes("complete");
+    return [...answers.values()].filter((answer) => answer === "complete").length;
   }
 
   #requestOf({ name, copies }: MapStore): Request {
     const { version } = copies.unreplicated;
     let request = this.requests.get(name);
     if (request?.version !== version) {
-      request = { version, answers: new Map() };
+      request = { version, answers: new Map(), hasFormerSuccessor: false };
       this.requests.set(name, request);
     }
     return request;

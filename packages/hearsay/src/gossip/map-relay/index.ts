@@ -5,3 +5,4 @@
  */
 export type { MapRelayCommand, MapRelayEvent } from "./context.ts";
 export { MapRelay } from "./map-relay.ts";
+export { MAPS_SHARE } from "./hand-over.ts";

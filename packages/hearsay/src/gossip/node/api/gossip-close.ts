@@ -11,6 +11,7 @@ import { afterInput } from "../../../runtime/host/clock.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { Extension, stillTransferringError } from "../../../runtime/subsystem/extension.ts";
+import { MAPS_SHARE } from "../../map-relay/index.ts";
 import type { GossipMaps } from "./gossip-maps.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 import type { GossipPublications } from "./gossip-publications.ts";
@@ -56,7 +57,7 @@ export async function closeGossip(closing: ClosingGossip): Promise<void> {
   // its peer still has to hand over.
   const messages = Promise.all([
     closing.endTopics(),
-    until(maps, later(startedAt, closeTimeoutMs / 2)),
+    until(maps, later(startedAt, MAPS_SHARE * closeTimeoutMs)),
   ])
     .then(() => node?.publications.handOver())
     .then(() => unconfirmed.delete(OF_MESSAGES));

@@ -165,13 +165,14 @@ export class GossipMaps {
    * rejects if the node stops first.
    */
   async handOver(timeoutMs: number): Promise<void> {
+    const endsAt = this.#host.now() + timeoutMs;
     this.#open.refuse();
     for (const { shared } of this.#open.stores.values()) {
       if (shared.validating !== undefined) await shared.validating;
     }
     this.#writes.refuse();
     this.#writes.spread();
-    this.#command({ type: "shutDown", timeoutMs });
+    this.#command({ type: "shutDown", timeoutMs: Math.max(0, endsAt - this.#host.now()) });
     if (this.#node?.maps !== undefined) await this.#handedOver.wait();
   }
 

@@ -345,7 +345,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
 
   /**
    * Closes the node gracefully. It waits until a peer has this node's maps, and the messages that
-   * this node has published or has confirmed to other publishers, and then closes the sockets.
+   * this node has published or has confirmed to other publishers, and then closes the sockets. It
+   * also gives the maps to a second peer, if there is one that answers.
    * After `closeTimeoutMs`, the node emits `trouble` and closes anyway. Without that option, it
    * continues for up to a minute while data is moving.
    */

@@ -90,6 +90,41 @@ describe.for(["plumtree", "pushpull"] as const)("with %s", (protocol) => {
     });
   });
 
+  test.for(["b", "c"])(
+    "a map survives close() and the crash of %s right after it",
+    async (victim) => {
+      const { cluster, troubles, start } = scene();
+      await cluster.run(async () => {
+        const [a, b, c] = [await start("a"), await start("b"), await start("c")];
+        await Promise.all([a, b, c].map((node) => node.map("flags").ready()));
+        await cluster.sleep("10s");
+        const survivor = victim === "b" ? c : b;
+        // The survivor is paused during the writes, and can get them only from their writer.
+        cluster.partition(["b"], ["c"]);
+        cluster.pause(survivor.name, "600ms");
+        const writes = Array.from({ length: 200 }, (_, i) =>
+          a.map("flags").set(`key ${i}`, "x".repeat(10_000)),
+        );
+        await Promise.all(writes);
+        await a.close();
+        await cluster.kill(victim);
+        await cluster.sleep("2s");
+        expect(survivor.map("flags").size).toBe(200);
+        expect(troubles).toEqual([]);
+      });
+    },
+  );
+
+  test("close() does not report a second copy that a paused peer lacks", async () => {
+    const { cluster, troubles, startReaders, timeToClose } = scene();
+    await cluster.run(async () => {
+      const [first] = await startReaders("abc");
+      cluster.pause("c", "20s");
+      expect(await timeToClose([first!])).toBeLessThan(3000);
+      expect(troubles).toEqual([]);
+    });
+  });
+
   test("readers that all close together reach no timeout", async () => {
     const { cluster, troubles, startReaders, timeToClose } = scene();
     await cluster.run(async () => {
