@@ -15,6 +15,9 @@ export const ROUND_TRIP_MS = 250;
 /** A healthy peer answers within this time, even on a new connection. */
 export const RESPONSE_MS: number = 4 * ROUND_TRIP_MS;
 
+/** The interval at which a few members call a seed, which may have restarted. */
+export const SEED_CALL_MS: number = 2000;
+
 /** The interval at which nodes with maps call a seed, which may have restarted. */
 export const MAP_CALL_MS: number = 1000;
 

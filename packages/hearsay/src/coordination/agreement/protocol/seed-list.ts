@@ -18,10 +18,10 @@ import {
   MAP_WAIT_MS,
   NEVER,
   SECOND_MS,
+  SEED_CALL_MS,
 } from "../../../core/kernel/index.ts";
 import type { Address, Instant, ReadableSet } from "../../../core/kernel/index.ts";
 
-const CALL_MS = 2 * SECOND_MS;
 /**
  * The wait before a bootstrap. It exceeds two intervals between calls, so it tolerates one lost
  * call.
@@ -73,7 +73,7 @@ export class SeedList {
   /** The time when the next call is due. */
   get deadline(): Instant {
     if (this.isCallingForMaps) return later(this.calledAt, MAP_CALL_MS);
-    return this.calling.size === 0 ? NEVER : later(this.calledAt, CALL_MS);
+    return this.calling.size === 0 ? NEVER : later(this.calledAt, SEED_CALL_MS);
   }
 
   get hasAddresses(): boolean {
@@ -151,8 +151,8 @@ export class SeedList {
 
   setCalling(ring: string, isCalling: boolean, now: Instant): void {
     if (!isCalling) return void this.calling.delete(ring);
-    if (this.calling.size === 0 && later(this.calledAt, CALL_MS) < now)
-      this.calledAt = later(now, -CALL_MS);
+    if (this.calling.size === 0 && later(this.calledAt, SEED_CALL_MS) < now)
+      this.calledAt = later(now, -SEED_CALL_MS);
     this.calling.add(ring);
   }
 

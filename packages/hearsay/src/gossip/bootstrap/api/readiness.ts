@@ -120,6 +120,8 @@ export class Readiness implements Subsystem {
 
   deliver(event: NodeEvent): boolean {
     if (event.type === "join") this.#dependencies.runner()?.memberJoined(event as MemberEvent);
+    if (event.type === "leave" || event.type === "fail")
+      this.#dependencies.runner()?.memberGone(event as MemberEvent);
     return false;
   }
 

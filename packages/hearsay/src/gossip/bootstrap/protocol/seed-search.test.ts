@@ -64,6 +64,45 @@ test("a node that knows members only from gossip fetches a list each second, unt
   expect(node.end("m", "refused").learn(["1"], "1").run(5000).lines).toEqual([]);
 });
 
+describe("a seed that has left", () => {
+  /** This node's address is `self`, so addresses that begin with `a` are lower. */
+  const joined = (...others: string[]) =>
+    new ScriptedSeeds({ one: ["1"] })
+      .start()
+      .learn(["1", ...others], "1")
+      .end("1");
+  const lose = (node: ScriptedSeeds, address: string, hasLeft = true) => {
+    node.members = node.members.filter((one) => one !== address);
+    return node.input({ type: "memberGone", address: address as Address, hasLeft });
+  };
+
+  test("is called every 2 s until it is a member again", () => {
+    const node = lose(joined(), "1").run(5000).learn(["1"]).run(60_000);
+    expect(node.timesOf("call 1")).toEqual([2000, 4000]);
+  });
+
+  test("is called by three members, and by the next member if one of them fails", () => {
+    const node = lose(joined("a1", "a2", "a3"), "1").run(10_000);
+    expect(lose(node, "a2", false).run(3000).timesOf("call 1")).toEqual([12_000]);
+  });
+
+  test("is still called after members with lower addresses have joined", () => {
+    const node = lose(joined(), "1").run(3000).learn(["a1", "a2", "a3"]).run(2000);
+    expect(node.timesOf("call 1")).toEqual([2000, 4000]);
+  });
+
+  test("is not called once its name has another address", () => {
+    const node = lose(joined(), "1");
+    node.names["one"] = ["2"];
+    expect(node.run(60_000).take(/call/u)).toEqual(["call 2"]);
+  });
+
+  test("differs from a dead seed and from other members, which cause no call", () => {
+    const node = lose(lose(joined("m"), "m"), "1", false);
+    expect(node.run(60_000).take(/call/u)).toEqual([]);
+  });
+});
+
 describe("a member list that lacks seeds", () => {
   const joining = () => new ScriptedSeeds({ seeds: ["a", "b", "c"] }, 0).start();
 

@@ -10,6 +10,7 @@
  */
 import { earlier, later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
+import { DepartedSeeds } from "./departed-seeds.ts";
 import { SeedJoin } from "./seed-join.ts";
 import type { JoinResult } from "./seed-join.ts";
 import type { Step as AnyStep, Verdict, VerdictEffects } from "./verdict.ts";
@@ -40,6 +41,7 @@ export type SeedInput =
       readonly result: JoinResult | undefined;
       readonly epoch: number;
     }
+  | { readonly type: "memberGone"; readonly address: Address; readonly hasLeft: boolean }
   /** `listFrom` is the sender, if the member arrived as part of a whole member list. */
   | {
       readonly type: "memberJoined";
@@ -107,6 +109,7 @@ export class SeedSearch {
   failed: Failures = [];
   readonly #options: SeedOptions;
   readonly #verdict: Verdict;
+  readonly #departed: DepartedSeeds;
   /** Whether the node is still joining, or is resolving the seeds for the membership protocol. */
   #isBusy = false;
   #isCalling = false;
@@ -122,10 +125,12 @@ export class SeedSearch {
   constructor(options: SeedOptions, verdict: Verdict) {
     this.#options = options;
     this.#verdict = verdict;
+    this.#departed = new DepartedSeeds(options.self);
   }
 
   get deadline(): Instant {
-    return earlier(this.#attempt?.join?.deadline ?? this.#retryAt, this.#fetchAt);
+    const joinAt = this.#attempt?.join?.deadline ?? this.#retryAt;
+    return earlier(earlier(joinAt, this.#fetchAt), this.#departed.deadline);
   }
 
   handle(input: SeedInput, step: Step): void {
@@ -146,10 +151,7 @@ export class SeedSearch {
         this.#isBusy = true;
         return effects.resolveSeeds("ask");
       case "callWanted":
-        // While a lookup hangs, or no name resolves, the last known addresses are used.
-        if (this.#isCalling) return effects.callSeeds(this.#allAddresses);
-        this.#isCalling = true;
-        return effects.resolveSeeds("call");
+        return this.#call(effects);
       case "seedsResolved":
         return this.#onResolved(input, step);
       case "exchanged":
@@ -157,6 +159,10 @@ export class SeedSearch {
       case "memberJoined":
         if (input.listFrom !== undefined) this.#onList(input.listFrom, input.epoch, step);
         return this.#planFetch(now);
+      case "memberGone": {
+        const isSeed = input.hasLeft && this.#allAddresses.includes(input.address);
+        return this.#departed.onMemberGone(isSeed ? input.address : undefined, now);
+      }
     }
   }
 
@@ -176,6 +182,10 @@ export class SeedSearch {
       this.#retryAt = NEVER;
       effects.resolveSeeds("join");
     }
+    if (now >= this.#departed.deadline) {
+      const live = this.#options.members().map(({ address }) => address);
+      if (this.#departed.takeCall(this.#allAddresses, live, now)) this.#call(effects);
+    }
     if (now < this.#fetchAt) return;
     this.#fetchAt = NEVER;
     this.#isFetching = this.#lacksList;
@@ -185,9 +195,16 @@ export class SeedSearch {
     effects.exchange(FETCH, chosen === undefined ? [] : [chosen.address]);
   }
 
+  #call(effects: SeedEffects): void {
+    // While a lookup hangs, or no name resolves, the last known addresses are used.
+    if (this.#isCalling) return effects.callSeeds(this.#allAddresses);
+    this.#isCalling = true;
+    effects.resolveSeeds("call");
+  }
+
   /**
    * Treats explicitly joined addresses as seeds. A node at such an address may have no seeds
-   * itself, and would bootstrap a second ring after a restart unless the rings call it.
+   * itself, and would start a second cluster after a restart unless the members call it.
    */
   #onJoinedByHand(addresses: readonly Address[], effects: SeedEffects): void {
     const older = this.#joined.filter((address) => !addresses.includes(address));
