@@ -15,15 +15,6 @@ interface Expected {
 }
 
 export const EXPECTED: Readonly<Record<string, Expected>> = {
-  "voters that leave together time out on slow networks or disks": {
-    checkers: /^reports have causes$/u,
-    applies: ({ text, atMs }, { history: { service, instances } }) =>
-      text.includes("waiting for the leave from ring") &&
-      (service.latencyMs >= 40 || service.diskMs >= 20) &&
-      instances.filter(({ closeMs, exitMs }) => closeMs <= atMs && atMs - 2000 <= exitMs).length >
-        1,
-  },
-
   "a gossip topic does not close while the only other node is silent": {
     checkers: /^calls settle$/u,
     applies: ({ text, atMs, by }, { history: { service, instances } }) =>

@@ -132,6 +132,18 @@ test("sessions are flushed to every member, and only the silent member is report
   expect(await finish(steps.flushSessions(limit))).toEqual([500, ["messages to b"]]);
 });
 
+test.for<[ShutdownMethod, number, number]>([
+  ["leave", 0, 500],
+  ["leave", 2, 2500],
+  ["close", 2, 2500],
+  ["leave", Infinity, 6500],
+  ["stop", 2, 500],
+])("%s waits for rings that make progress %d times for %i ms", async ([method, count, ms]) => {
+  const groups = { leave: never, unconfirmed: () => ["r"], markProgress: () => () => count-- > 0 };
+  const { steps, limit, finish } = setUp({ groups }, method);
+  expect(await finish(steps.leaveRings(limit))).toEqual([ms, ['the leave from ring "r"']]);
+});
+
 test("a node without jobs does not wait for them", () => {
   const idle = { endAll: () => [] };
   const { steps, limit } = setUp({ singles: idle, locks: idle, rings: {} });

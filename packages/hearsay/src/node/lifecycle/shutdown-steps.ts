@@ -65,6 +65,9 @@ const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
  */
 const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
 
+/** Bounds a leave from rings that keep changing. It is about the time that `close` allows. */
+const MAX_RING_LEAVE_MS = 6 * RESPONSE_MS;
+
 /**
  * The steps of one call of `close`, `leave` or `stop`. A step that returns no promise has finished
  * synchronously.
@@ -297,7 +300,7 @@ export class ShutdownSteps {
     if (!groups.hasLease) this.#limitWithoutLease = limit;
     const left = this.#earlyLeave ?? groups.leave();
     if (left === undefined) return;
-    if (!(await this.#deadline.wait(left, limit))) {
+    if (!(await this.#waitForRings(left, limit))) {
       return this.#run.timedOut(
         groups.unconfirmed().map((name) => `the leave from ring ${JSON.stringify(name)}`),
       );
@@ -404,6 +407,21 @@ export class ShutdownSteps {
       if (await this.#deadline.wait(sent, limit)) return true;
     }
     return false;
+  }
+
+  /**
+   * A leave can need several elections and commits, each with its round trips and disk writes. So
+   * the limit applies to a silence of the rings, and not to the whole leave.
+   */
+  async #waitForRings(left: Promise<void>, first: Limit): Promise<boolean> {
+    const groups = this.#node.subsystems.need("groups");
+    const deadline = this.#deadline;
+    const last = deadline.limit("rings", this.#run.method === "stop" ? 0 : MAX_RING_LEAVE_MS);
+    for (let limit = first; ; limit = deadline.limit("rings", RESPONSE_MS)) {
+      const hasProgressed = groups.markProgress();
+      if (await deadline.wait(left, limit)) return true;
+      if (!hasProgressed() || deadline.leftMs(last) === 0) return false;
+    }
   }
 
   /**

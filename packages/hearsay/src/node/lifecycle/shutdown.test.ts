@@ -89,6 +89,7 @@ function stubSubsystems(calls: ReturnType<typeof stubCalls>, hasLease: boolean) 
     hasLease,
     isOver: false,
     unconfirmed: () => ["r"],
+    markProgress: () => () => false,
     leave() {
       if (groups.isOver) return undefined;
       Object.assign(groups, { isOver: true, hasLease: false });

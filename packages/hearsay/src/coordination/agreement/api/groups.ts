@@ -295,6 +295,23 @@ export class Groups implements Subsystem {
     return this.#inView.some(({ name }) => agreement?.ring(name)?.leaseUntil !== undefined);
   }
 
+  /**
+   * Returns a function that tells whether one of the present rings has since been left, entered a
+   * new term, or committed a view. A ring without a quorum does none of that.
+   */
+  markProgress(): () => boolean {
+    const agreement = this.host.running?.agreement;
+    const marks = this.#inView.map(({ name }) => {
+      const { term, committed } = agreement?.ring(name) as RingState;
+      return { name, term, committed };
+    });
+    return () =>
+      marks.some(({ name, term, committed }) => {
+        const ring = agreement?.ring(name);
+        return ring?.term !== term || ring.committed !== committed;
+      });
+  }
+
   /** The rings with a policy that may still count on the vote of this node. */
   unconfirmed(): string[] {
     return this.#inView.filter(({ options }) => options.rule !== "all").map(({ name }) => name);
