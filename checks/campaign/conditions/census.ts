@@ -27,6 +27,8 @@ const BOOTSTRAP_MS = 45_000;
 /** The rows of PostgreSQL's registry expire within this time. */
 const EXPIRY_MS = 30_000;
 
+type Rule = ReturnType<typeof ruleOf>;
+
 /** The time in which an instance has had a ring open. */
 export class Voter {
   readonly instance: Instance;
@@ -77,11 +79,22 @@ export class Census implements RingConditions {
   readonly service: Period[] = [];
   readonly #history: History;
   readonly #given: () => Conditions;
+  readonly #rule: Rule;
   readonly #keepsVotesAtClose: boolean;
   readonly #steadyTimes = new WeakMap<Conditions, number[]>();
 
-  /** @param keepsVotesAtClose whether a closing voter leaves the state on its disk, as for a map */
-  constructor(history: History, given: () => Conditions, keepsVotesAtClose = false) {
+  /**
+   * @param keepsVotesAtClose whether a closing voter leaves the state on its disk, as for a map
+   * @param fallback the policy that an adapter passes if the program names none
+   */
+  constructor(
+    history: History,
+    given: () => Conditions,
+    keepsVotesAtClose = false,
+    fallback: Rule = "default",
+  ) {
+    const rule = ruleOf(history.service);
+    this.#rule = rule === "default" ? fallback : rule;
     this.#history = history;
     this.#given = given;
     this.#keepsVotesAtClose = keepsVotesAtClose;
@@ -161,7 +174,9 @@ export class Census implements RingConditions {
 
   /** Whether the ring must work at some time, without an operator. */
   mustWork(atMs: number): boolean {
-    const present = this.voters.filter((it) => it.fromMs <= atMs && atMs < it.endMs);
+    // A fixed quorum is restored only when the instance that completes it has joined the ring.
+    const joinMs = this.#least > 1 ? CHANGE_MS : 0;
+    const present = this.voters.filter((it) => it.fromMs + joinMs <= atMs && atMs < it.endMs);
     if (present.length < this.#least || !this.#given().isCalm(atMs)) return false;
     const { interventions } = this.#history;
     if (interventions.some((it) => it.atMs <= atMs && atMs < it.atMs + 2 * TAKEOVER_MS))
@@ -182,10 +197,6 @@ export class Census implements RingConditions {
 
   /** Whether the ring has had all the time that the manual gives it without an operator. */
   readonly isDue = (): boolean => this.needsOperator() || this.mustWork(this.#history.now());
-
-  get #rule(): ReturnType<typeof ruleOf> {
-    return ruleOf(this.#history.service);
-  }
 
   get #least(): number {
     return this.#rule === "quorum" ? this.#history.service.quorum : 1;
@@ -263,11 +274,11 @@ export class Census implements RingConditions {
   /** From when the other voters can tell that a vanished voter acts no more. */
   #accountedMs({ instance, goneMs }: Voter, atMs: number): number {
     const { service, instances, interventions } = this.#history;
-    const { machine, exitMs } = instance;
+    const { machine, name, exitMs } = instance;
     const calmMs = (fromMs: number): number => this.#given().calmFrom(fromMs);
     // An instance that has only closed the ring answers for itself.
     if (exitMs > atMs) return calmMs(goneMs);
-    const removal = interventions.findLast((it) => it.what === "forceLeave" && it.atMs >= exitMs);
+    const removal = interventions.findLast((it) => it.member === name && it.atMs >= exitMs);
     if (removal !== undefined && removal.atMs <= atMs) return removal.atMs;
     const heir = instances.find((it) => it.machine === machine && it.runs(atMs));
     const heirMs = heir === undefined ? Infinity : calmMs(heir.startMs) + BOOTSTRAP_MS;

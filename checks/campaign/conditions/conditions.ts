@@ -11,6 +11,10 @@ import { isJob } from "../run/providers.ts";
 
 /** The manual: a crash is detected within 10 s, and a majority takes over within 12 s. */
 const CRASH_MS = 13_000;
+/** The manual: after a mass loss, a single survivor needs about two minutes. */
+const SOLE_SURVIVOR_MS = 120_000;
+/** The number of members that a node watches. */
+const WATCHED = 2;
 /** After a fault, member lists heal within about 10 s, and a majority then needs its 12 s. */
 const HEAL_MS = 22_000;
 /** Separate clusters of gossip nodes merge through their seeds, which they contact once a minute. */
@@ -160,11 +164,22 @@ export class Conditions {
   }
 
   #recoveredMs({ kind, fromMs, toMs }: Fault): number {
-    if (kind === "crash") return toMs + CRASH_MS;
+    if (kind === "crash") return toMs + (this.#isMassLoss(toMs) ? SOLE_SURVIVOR_MS : CRASH_MS);
     if (kind === "loss" || kind === "blackhole") {
       return toMs + HEAL_MS + Math.min(BACKOFF_MS, 2 * (toMs - fromMs));
     }
     return SEPARATIONS.has(kind) || STALLS.has(kind) ? this.#mergedMs(toMs) : toMs + HEAL_MS;
+  }
+
+  /** Whether one member has survived the crash of more members than it watches. */
+  #isMassLoss(atMs: number): boolean {
+    const { service, instances } = this.history;
+    const crashed = instances.filter(
+      ({ isCrash, exitMs }) => isCrash && atMs - CRASH_MS < exitMs && exitMs <= atMs,
+    );
+    const running = instances.filter((it) => it.runs(atMs, atMs + CRASH_MS));
+    const isSole = running.length === 1 && (running[0] as Instance).startMs < atMs;
+    return service.kind === "node" && isSole && crashed.length > WATCHED;
   }
 
   /** Separate clusters merge once a listed instance has run for long enough. */

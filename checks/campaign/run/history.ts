@@ -109,7 +109,11 @@ export class History {
   /** The periods in which the address of a machine without a process answered nothing. */
   readonly silences: Fault[] = [];
   /** When a machine got an empty disk, or the operator removed members with `forceLeave`. */
-  readonly interventions: { readonly what: string; readonly atMs: number }[] = [];
+  readonly interventions: {
+    readonly what: string;
+    readonly atMs: number;
+    readonly member?: string;
+  }[] = [];
   /** The instances whose halts the operator has ended, although they had reported none. */
   readonly silentHalts: Instance[] = [];
   readonly calls: Call[] = [];

@@ -181,7 +181,11 @@ export class Operator {
     if (name === undefined || app === undefined) return;
     if (this.#history.instances.some((it) => it.name === name && it.exitMs === Infinity)) return;
     if (app.node.member(name)?.state === "alive") return;
-    this.#history.interventions.push({ what: "forceLeave", atMs: this.#history.now() });
+    this.#history.interventions.push({
+      what: "forceLeave",
+      member: name,
+      atMs: this.#history.now(),
+    });
     app.soon(() => app.call(`node.forceLeave(${name})`, () => app.node.forceLeave(name)));
   }
 

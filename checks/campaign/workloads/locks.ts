@@ -21,6 +21,7 @@ export const locks: MakeWorkload = (history, given) => {
   const census = new Census(history, given);
   const turns = new Turns(history, given, census);
   const rings = new Map<Instance, Ring>();
+  const idle = new Set<Instance>();
   const rivals: (Violation & { readonly both: readonly [Instance, Instance] })[] = [];
   const finalOwners: Instance[][] = [];
   let probedMs = -1;
@@ -75,11 +76,13 @@ export const locks: MakeWorkload = (history, given) => {
       let closesByTag = false;
       const reopen = reopening(app, history, census, () => {
         if (closesByTag) void setTag("role", "worker");
+        idle.delete(instance);
         const ring = node.ring("work", options);
         rings.set(instance, ring);
         if (!closesByTag) ring.watch(probe);
         if (instance.readyMs < Infinity) void lock("lock-a", LONG_HOLD_MS);
         return () => {
+          idle.add(instance);
           if (closesByTag) return setTag("role", "idle");
           rings.delete(instance);
           return ring.close();
@@ -100,7 +103,10 @@ export const locks: MakeWorkload = (history, given) => {
         read: () => (finalOwners.length > 0 ? undefined : finalOwners.push(...KEYS.map(ownersOf))),
       };
     },
-    hasRecovered: () => KEYS.every((key) => ownersOf(key).length === 1) || census.isDue(),
+    // The last calls need the tag, which an idle program has given up.
+    hasRecovered: () =>
+      history.survivors.every((it) => !idle.has(it)) &&
+      (KEYS.every((key) => ownersOf(key).length === 1) || census.isDue()),
     needsOperator: census.needsOperator,
     checkers: {
       "one holder": turns.oneAtATime,

@@ -22,7 +22,7 @@ interface Session {
 }
 
 export const sessions: MakeWorkload = (history, given) => {
-  const census = new Census(history, given, true);
+  const census = new Census(history, given, true, "listed-majority");
   const rule = ruleOf(history.service);
   const all: Session[] = [];
 
