@@ -302,13 +302,13 @@ export class Groups implements Subsystem {
   markProgress(): () => boolean {
     const agreement = this.host.running?.agreement;
     const marks = this.#inView.map(({ name }) => {
-      const { term, committed } = agreement?.ring(name) as RingState;
+      const { term, committed } = agreement?.ring(name) ?? {};
       return { name, term, committed };
     });
     return () =>
       marks.some(({ name, term, committed }) => {
         const ring = agreement?.ring(name);
-        return ring?.term !== term || ring.committed !== committed;
+        return ring?.term !== term || ring?.committed !== committed;
       });
   }
 
