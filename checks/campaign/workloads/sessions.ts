@@ -14,6 +14,8 @@ import type { MakeWorkload } from "../run/workload.ts";
 
 /** A store may make two calls of 10 s, one after the other. */
 const TIMEOUT_MS = 20_000;
+/** The time in which a working store answers. */
+const ANSWER_MS = 1000;
 
 interface Session {
   readonly login: Call;
@@ -50,10 +52,11 @@ export const sessions: MakeWorkload = (history, given) => {
       census.enter(app.instance);
       const begin = <Result>(what: string, perform: () => Promise<Result>) => {
         const begun = app.begin(what, perform, { timeoutMs: TIMEOUT_MS, mayLack: census.mayHalt });
-        const fromMs = history.now();
-        void begun.settled.then(
-          (it) => hasSucceeded(it) && census.service.push({ fromMs, toMs: fromMs }),
-        );
+        void begun.settled.then((it) => {
+          // A call that has waited for the end of a halt proves nothing about its start.
+          const fromMs = Math.max(it.calledMs, it.settledMs - ANSWER_MS);
+          return hasSucceeded(it) && census.service.push({ fromMs, toMs: fromMs });
+        });
         return begun;
       };
       const read = (session: Session | undefined): unknown => {
