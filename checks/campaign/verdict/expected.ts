@@ -15,15 +15,6 @@ interface Expected {
 }
 
 export const EXPECTED: Readonly<Record<string, Expected>> = {
-  "a gossip topic does not close while the only other node is silent": {
-    checkers: /^calls settle$/u,
-    applies: ({ text, atMs, by }, { history: { service, instances } }) =>
-      service.kind === "gossip" &&
-      /^room\d\.close\(\)/u.test(text) &&
-      instances.some(({ isCrash }) => isCrash) &&
-      instances.every((it) => it === by || !it.runs(atMs)),
-  },
-
   "history: false replays messages that have waited in a connection": {
     checkers: /^no unwanted history$/u,
     applies: ({ sinceMs = 0, atMs }, { history, given }) =>

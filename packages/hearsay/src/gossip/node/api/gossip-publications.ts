@@ -11,7 +11,7 @@ import {
   MINUTE_MS,
   Waiters,
 } from "../../../core/kernel/index.ts";
-import type { Waiter } from "../../../core/kernel/index.ts";
+import type { AbortSignalLike, Waiter } from "../../../core/kernel/index.ts";
 import { storedSizeOf } from "../../broadcast/index.ts";
 import type { PublishCommand } from "../../broadcast/index.ts";
 import { PAYLOADS } from "../../broadcast/publication.ts";
@@ -88,9 +88,9 @@ export class GossipPublications {
 
   /**
    * Resolves when a peer has confirmed all messages that were published or queued so far, or when
-   * no peer is left. Rejects if the node stops.
+   * no peer is left. Rejects if the node stops or the signal aborts.
    */
-  async flush(): Promise<void> {
+  async flush(signal?: AbortSignalLike): Promise<void> {
     const {
       known,
       reliable: { log },
@@ -103,7 +103,7 @@ export class GossipPublications {
       for (let flushed = 0; log.confirmed < last();) {
         if (this.#node.signal.aborted) throw this.#node.signal.reason;
         if (flushed > 0 && known.isAlone() && this.count >= last()) return;
-        const progress = this.#progress.wait();
+        const progress = this.#progress.wait({ signal });
         if (flushed < Math.min(this.count, count)) this.#confirm(true);
         flushed = this.count;
         await progress;

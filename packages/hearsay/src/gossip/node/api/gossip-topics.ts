@@ -37,13 +37,18 @@ export class GossipTopics {
   #unread: UnreadMessages | undefined;
   #endReason: string | undefined;
 
-  /** @param flush resolves when a peer has confirmed this node's messages */
-  constructor(owner: Omit<TopicOwner, "reconsider" | "closeTopic">, flush: () => Promise<void>) {
+  /** @param flush resolves when a peer has confirmed a topic's messages, or after a report */
+  constructor(
+    owner: Omit<TopicOwner, "reconsider" | "closeTopic">,
+    flush: (name: string) => Promise<void>,
+  ) {
     const closeTopic = async (name: string): Promise<void> => {
-      const topic = this.#open.get(name);
+      const topic = this.#open.get(name) as Topic;
+      const { published, waiting } = topic.view();
       this.#open.delete(name);
-      await topic?.validating;
-      await flush().catch(noop);
+      if (published + waiting === 0) return;
+      await topic.validating;
+      await flush(name);
     };
     this.#owner = { ...owner, reconsider: noop, closeTopic };
   }

@@ -55,7 +55,8 @@ import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress, checkSeeds } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
 import { GossipAggregates } from "./gossip-aggregates.ts";
-import { closeGossip } from "./gossip-close.ts";
+import { closeGossip, flushTopic } from "./gossip-close.ts";
+import type { Closing } from "./gossip-close.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapRelayEvent } from "../../map-relay/index.ts";
@@ -395,11 +396,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
           );
         },
       },
-      async () => {
-        const flushed = this.#running?.publications.flush();
-        this.#running?.seeds.command({ type: "review" });
-        await flushed;
-      },
+      (name) => flushTopic(this.#closingParts(), name),
     );
   }
 
@@ -514,16 +511,19 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   async #close(): Promise<void> {
-    await closeGossip({
+    const endTopics = (): Promise<void> => this.#topics.end(CLOSED);
+    await closeGossip({ ...this.#closingParts(), maps: this.#maps, endTopics });
+    await this.#stop();
+  }
+
+  #closingParts(): Closing {
+    return {
       node: this.#running,
       options: this.#options,
       clock: this.#ports.clock,
       signal: this.#stopped.signal,
-      maps: this.#maps,
-      endTopics: () => this.#topics.end(CLOSED),
       warn: (error) => this.#warn(error),
-    });
-    await this.#stop();
+    };
   }
 
   #stop(): Promise<void> {

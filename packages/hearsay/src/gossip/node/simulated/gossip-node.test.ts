@@ -57,6 +57,27 @@ test("closing a topic frees its name, and waits until a peer has its messages", 
     expect(got).toEqual([1]);
   }));
 
+test("closing a topic beside a silent peer ends with a report, and its messages are sent later", () =>
+  simulate(async (cluster) => {
+    const [a, b] = [await launch(cluster, "a"), await launch(cluster, "b")];
+    await b.gossip.ready();
+    cluster.partition(["a"], ["b"]);
+    await b.gossip.topic("news").publish(1);
+    const closed: string[] = [];
+    for (const name of ["news", "unused"])
+      void b.gossip
+        .topic(name)
+        .close()
+        .then(() => closed.push(name));
+    await cluster.until(() => closed.length === 2, { within: "9s" });
+    expect(closed).toEqual(["unused", "news"]);
+    expect(b.troubles.filter(({ code }) => code === "ERR_TIMEOUT")).toMatchObject([
+      errorWith("ERR_TIMEOUT", 'topic "news" timed out after 8000 ms'),
+    ]);
+    cluster.repair();
+    await cluster.until(() => a.got.length === 1);
+  }));
+
 test("messages that do not decode are counted, and reported once", () =>
   simulate(async (cluster) => {
     const [a, b] = [await launch(cluster, "a"), await launch(cluster, "b")];

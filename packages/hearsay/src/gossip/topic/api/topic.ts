@@ -285,7 +285,8 @@ export class Topic<T = unknown, Input = any> {
    * immediately, but queued messages are still sent. The topic no longer counts towards the limit
    * of open topics, and you can open it again with different options.
    * @returns a promise that resolves when every subscriber has received this node's messages or is
-   *   gone; it never rejects
+   *   gone; it never rejects. A gossip node waits for one peer, and emits `trouble` after
+   *   `closeTimeoutMs`
    */
   close(): Promise<void> {
     return this.#owner.calls.runClose(() => {
