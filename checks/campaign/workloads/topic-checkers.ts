@@ -179,18 +179,18 @@ export function topicCheckers({
           subscriptions.find((it) => it.by === by && it.name === name) === subscription;
         if (!wantsHistory || !isFirst || !hasSucceeded(ready)) continue;
         if (given().calmFrom(ready.settledMs, isGossip ? REPAIR_MS : SPREAD_MS) > atMs) continue;
+        // The previous release replays no own messages, and its gossip node replays only the
+        // messages that arrived while the topic was not open.
+        const wasOwedBefore = (call: Call): boolean =>
+          isGossip
+            ? !messages.some(
+                (it) => it.name === name && it.call.by === by && it.call.calledMs < ready.calledMs,
+              )
+            : call.by !== by;
         const isOwed = ({ call }: Message): boolean =>
           call.settledMs < ready.calledMs &&
           call.by.runs(call.calledMs, atMs) &&
-          // The previous release promises no own messages.
-          (isGossip || call.by !== by || by.release === "current") &&
-          // A gossip node replays only the messages that arrived while the topic was not open.
-          !(
-            isGossip &&
-            messages.some(
-              (it) => it.name === name && it.call.by === by && it.call.calledMs < ready.calledMs,
-            )
-          );
+          (by.release === "current" || wasOwedBefore(call));
         yield* unreported(subscription, sentTo(subscription).filter(isOwed), "earlier messages");
       }
     },

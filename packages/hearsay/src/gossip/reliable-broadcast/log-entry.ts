@@ -27,7 +27,7 @@ export interface LogEntry extends StoredPayload {
   stamp: number;
   /** The log evicts the entry with the lowest rank first. */
   rank: number;
-  /** Whether the message arrived while its topic was not open, and has not been replayed since. */
+  /** Whether the message arrived before its topic's first subscriber, and may be replayed. */
   isUnread: boolean;
 }
 

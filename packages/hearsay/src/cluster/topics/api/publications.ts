@@ -257,10 +257,9 @@ export class Publications {
     this.#isReleasing = false;
   }
 
-  /** Logs the open batch of a topic, and returns the number of this node's latest message. */
-  endBatch(topic: string): number {
+  /** Logs the open batch of a topic. */
+  endBatch(topic: string): void {
     if (this.#batch?.topic === topic) this.#sendBatch(false);
-    return this.#number;
   }
 
   /** Whether a flush is waiting for a queue or a receiver. */

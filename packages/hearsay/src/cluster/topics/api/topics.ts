@@ -4,6 +4,7 @@
  * @module
  */
 import type { Delivered, PublishRefused } from "../../../gossip/broadcast/index.ts";
+import { unpackPayloads } from "../../../gossip/broadcast/packed-payloads.ts";
 import {
   HearsayError,
   later,
@@ -25,7 +26,7 @@ import { Publications, soon } from "./publications.ts";
 import type { TopicNode, TopicsHost } from "./publications.ts";
 import type { ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
 import { Topic } from "../../../gossip/topic/api/topic.ts";
-import type { OwnBatch, TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
+import type { OwnMessage, TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
 import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
 import {
   checkSameOptions,
@@ -251,9 +252,21 @@ export class Topics implements Subsystem, TopicOwner {
     this.publications.command({ type: "readers", topic, behind, isFull });
   }
 
-  ownHistory(name: string, upTo: number): OwnBatch[] {
+  ownHistory(name: string): OwnMessage[] {
     const node = this.host.running as TopicNode | undefined;
-    return node?.pubSub.unreadOwn(name).filter(({ number }) => number <= upTo) ?? [];
+    const messages: OwnMessage[] = [];
+    this.publications.endBatch(name);
+    for (const { origin, number, payloads, trace } of node?.pubSub.unreadOwn(name) ?? []) {
+      unpackPayloads(payloads, (start, end, index) => {
+        messages.push({
+          origin,
+          number: number + index,
+          payload: payloads.subarray(start, end),
+          trace,
+        });
+      });
+    }
+    return messages;
   }
 
   closeTopic(name: string): Promise<void> {
@@ -309,7 +322,7 @@ export class Topics implements Subsystem, TopicOwner {
   }
 
   #begin(topic: OpenTopic): void {
-    topic.begin(this.publications.endBatch(topic.name));
+    topic.begin();
     this.reconsider(topic.name);
     const node = this.host.running as TopicNode | undefined;
     if (topic.options.delivery !== "flood") return;

@@ -57,14 +57,33 @@ describe.each(["createNode", "createGossip"] as const)("with %s", (kind) => {
     },
   );
 
-  test.for([0, 10_000])("a publication after %i ms keeps the history", async (ms) => {
+  test.for([0, 10_000])("a publication after %i ms joins the history", async (ms) => {
     const all = await afterRestart(async (news, cluster, got) => {
       if (ms > 0) await cluster.sleep(ms);
       await news.publish("own");
       await cluster.sleep("2s");
       news.subscribe(({ value }) => got.push(value));
     });
-    expect(all).toEqual(["old", "new"]);
+    expect(all.toSorted()).toEqual(["new", "old", "own"]);
+  });
+
+  test("a topic that closes without a subscriber leaves its history, which then comes once", () => {
+    const cluster = new VirtualCluster({ seed: 5 });
+    return cluster.run(async () => {
+      const create = (name: string) => cluster[kind as "createNode"]({ name, seeds: ["a"] });
+      const [a, b] = [create("a"), create("b")];
+      for (const node of [a, b]) await node.start();
+      await b.ready();
+      for (const node of [b, a]) await node.topic("news").publish(node.name);
+      await cluster.sleep("2s");
+      for (const expected of [["a", "b"], []]) {
+        await a.topic("news").close();
+        const got: unknown[] = [];
+        a.topic("news").subscribe(({ value }) => got.push(value));
+        await cluster.sleep("2s");
+        expect(got.toSorted()).toEqual(expected);
+      }
+    });
   });
 
   test("a publisher that subscribes after 30 s gets no history", async () => {

@@ -110,7 +110,11 @@ async function whileMoving(
 }
 
 /** Returns whether the promise has settled, or the node has stopped, by the given time. */
-function until({ clock, signal }: Closing, promise: Promise<unknown>, at: Instant): Promise<boolean> {
+function until(
+  { clock, signal }: Closing,
+  promise: Promise<unknown>,
+  at: Instant,
+): Promise<boolean> {
   return within(
     promise.then(() => true),
     { deadline: { clock: afterInput(clock), at, onTimeout: () => false }, signal },

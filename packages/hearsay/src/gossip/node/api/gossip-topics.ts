@@ -16,7 +16,7 @@ import {
 } from "../../topic/api/topic-options.ts";
 import type { TopicOptions } from "../../topic/api/topic-options.ts";
 import { Topic } from "../../topic/api/topic.ts";
-import type { TopicOwner } from "../../topic/api/topic.ts";
+import type { OwnMessage, TopicOwner } from "../../topic/api/topic.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 import { UnreadMessages } from "./unread-messages.ts";
 
@@ -46,11 +46,16 @@ export class GossipTopics {
       const topic = this.#open.get(name) as Topic;
       const { published, waiting } = topic.view();
       this.#open.delete(name);
+      if (topic.hasSubscribed && topic.options.history) this.#unread?.markRead(name);
       if (published + waiting === 0) return;
       await topic.validating;
       await flush(name);
     };
-    this.#owner = { ...owner, reconsider: noop, closeTopic };
+    const ownHistory = (name: string): OwnMessage[] =>
+      (this.#unread?.of(name, "own", owner.clock.now()) ?? []).map((message) => {
+        return { ...message, origin: nameOfOrigin(message.origin) };
+      });
+    this.#owner = { ...owner, reconsider: noop, closeTopic, ownHistory };
   }
 
   start({ reliable }: RunningGossip): void {
@@ -77,8 +82,8 @@ export class GossipTopics {
     if (this.#endReason !== undefined) return;
     this.delivered++;
     const topic = this.#open.get(message.topic);
-    if (topic === undefined) this.#unread?.add(message);
-    else topic.deliver(message, nameOfOrigin(message.origin));
+    if (topic?.hasSubscribed !== true) this.#unread?.add(message);
+    topic?.deliver(message, nameOfOrigin(message.origin));
   }
 
   /** The topic of a lost message is unknown, so every topic gets the report. */
@@ -101,7 +106,7 @@ export class GossipTopics {
   #begin(topic: Topic): void {
     topic.begin();
     if (!topic.options.history) return;
-    for (const message of this.#unread?.take(topic.name, this.#owner.clock.now()) ?? [])
+    for (const message of this.#unread?.of(topic.name, "others", this.#owner.clock.now()) ?? [])
       topic.deliver(message, nameOfOrigin(message.origin));
   }
 }

@@ -18,28 +18,35 @@ export class UnreadMessages {
   }
 
   /**
-   * Marks a message that arrived while its topic was not open. Only such messages are replayed, so
-   * that a topic that is opened again gets no message twice.
+   * Marks a message that arrived before its topic's first subscriber. Only such messages are
+   * replayed, so that a topic that is opened again gets no message twice.
    */
   add(message: Delivered): void {
     const entry = this.#log.get(message);
     if (entry !== undefined) entry.isUnread = true;
   }
 
-  /** Returns the topic's unread messages that the log still has, the oldest first. */
-  take(topic: string, now: Instant): Delivered[] {
-    const entries: LogEntry[] = [];
-    for (const record of this.#log.all) {
-      for (const entry of record.entries()) {
-        if (entry.topic !== topic || !entry.isUnread) continue;
-        entry.isUnread = false;
-        entries.push(entry);
-      }
-    }
+  /** Records that a subscriber has had its chance to receive the topic's messages. */
+  markRead(topic: string): void {
+    for (const entry of this.#entriesOf(topic)) entry.isUnread = false;
+  }
+
+  /** Returns the topic's unread messages of this process or of the others, the oldest first. */
+  of(topic: string, whose: "own" | "others", now: Instant): Delivered[] {
+    const entries = this.#entriesOf(topic).filter(({ hops }) => (hops === 0) === (whose === "own"));
     // A topic recognizes its history by an age above 0.
     const ageOf = ({ since }: LogEntry): number => Math.max(1, ageSince(since, now));
     return entries
       .sort((a, b) => a.stamp - b.stamp)
       .map((entry) => delivered({ ...messageOf(entry), ageMs: ageOf(entry) }, entry.hops));
+  }
+
+  #entriesOf(topic: string): LogEntry[] {
+    const entries: LogEntry[] = [];
+    for (const record of this.#log.all) {
+      for (const entry of record.entries())
+        if (entry.isUnread && entry.topic === topic) entries.push(entry);
+    }
+    return entries;
   }
 }

@@ -59,7 +59,7 @@ interface ReceivedBatch extends Traced {
 }
 
 /** @internal */
-export type OwnBatch = Pick<ReceivedBatch, "origin" | "number" | "payloads" | "trace">;
+export type OwnMessage = Pick<Delivered, "origin" | "number" | "payload" | "trace">;
 
 /** A message that was published on a topic by any node, including this node. */
 export interface TopicMessage<T> {
@@ -135,10 +135,11 @@ export interface TopicOwner {
    */
   onReaders?(topic: string, behind: ReadersBehind, isFull: boolean): void;
   /**
-   * Returns this node's logged messages up to a number, unless subscribers here have received them.
+   * Returns this node's logged messages that no subscriber here has received. The payloads are
+   * valid only until the node's next input.
    * @internal
    */
-  ownHistory?(topic: string, upTo: number): OwnBatch[];
+  ownHistory?(topic: string): OwnMessage[];
   /**
    * Frees the topic's name. Resolves when the receivers have the messages that this node published
    * on it.
@@ -208,8 +209,6 @@ export class Topic<T = unknown, Input = any> {
    */
   #isUsed = false;
   #hasSubscribed = false;
-  /** The number of the last message that this node had published when it opened the topic. */
-  #lastOwn = 0;
   /** The last result of `decide`. */
   #wantsMessages = true;
   /** The reason why publishing is refused, once the topic has ended. */
@@ -494,8 +493,7 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal Marks the time from which messages can arrive. */
-  begin(lastOwn = 0): void {
-    this.#lastOwn = lastOwn;
+  begin(): void {
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
     if (this.options.history && !this.#hasSubscribed)
@@ -524,15 +522,13 @@ export class Topic<T = unknown, Input = any> {
     return this.#hasSubscribed;
   }
 
-  /** The history includes the messages that this node published before it opened the topic. */
+  /** The history includes the messages that this node published before the first subscription. */
   #holdOwnHistory(): void {
-    for (const batch of this.#owner.ownHistory?.(this.name, this.#lastOwn) ?? []) {
-      const { origin, number, payloads, trace } = batch;
-      unpackPayloads(payloads, (start, end, index) => {
-        this.#delivered++;
-        this.#hold(payloads.subarray(start, end), origin, number + index, 0, true, trace);
-      });
-    }
+    const messages = this.#owner.ownHistory?.(this.name) ?? [];
+    // The messages that were published since the opening have been counted.
+    this.#delivered += Math.max(0, messages.length - this.#published);
+    for (const { origin, number, payload, trace } of messages)
+      this.#hold(payload, origin, number, 0, true, trace);
   }
 
   #isBefore(time: number, ageMs: number): boolean {
@@ -562,7 +558,7 @@ export class Topic<T = unknown, Input = any> {
     isHistory: boolean,
     trace?: string,
   ): void {
-    // A program that publishes on an open topic, and then subscribes, does not expect that message.
+    // Own messages wait in the log instead, so that a topic that only publishes copies nothing.
     if (this.#early === undefined || (hops === 0 && !isHistory)) return;
     // Held messages reach an iterator in one burst, so its buffer counts all of them as history.
     const deliver = (copy: Uint8Array): void =>
