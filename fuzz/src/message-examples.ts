@@ -160,6 +160,8 @@ const FIELDS: Readonly<Record<string, object>> = {
   streamMulticast: { stream, head: 3, number: 3, ageMs: 5, id: 1, reach: 1 << 30 },
   streamAck: { id: 1 },
   streamDeclined: { id: 7 },
+  startQuery: { id: 7, olderThanMs: 250, path: ["a"] },
+  startAnswer: { id: 7, olderThanMs: 250, path: ["a"], position: 2, ageMs: 900 },
   readersBehind: { topic: "t", isAny: true, isAll: false },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };

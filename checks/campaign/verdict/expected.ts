@@ -14,13 +14,7 @@ interface Expected {
   applies(violation: Violation, run: Run): boolean;
 }
 
-export const EXPECTED: Readonly<Record<string, Expected>> = {
-  "history: false replays messages that have waited in a connection": {
-    checkers: /^no unwanted history$/u,
-    applies: ({ sinceMs = 0, atMs }, { history, given }) =>
-      history.service.kind === "node" && !given.isConnected(sinceMs, atMs),
-  },
-};
+export const EXPECTED: Readonly<Record<string, Expected>> = {};
 
 export function expectedKindOf(
   checker: string,

@@ -76,6 +76,19 @@ export function topicCheckers({
     return hasHandedOver(given(), by) && given().isCalm(calledMs, atMs);
   }
 
+  /** Whether a message may have waited in a connection, and no node could be asked for its age. */
+  function mayLackAge(sentMs: number, atMs: number): boolean {
+    if (given().isConnected(sentMs, atMs)) return false;
+    const isLost = (it: Instance): boolean =>
+      it.startMs <= atMs && sentMs <= it.exitMs && (it.endMs <= atMs || it.release === "previous");
+    return (
+      history.instances.some(isLost) ||
+      given()
+        .faultsAround(atMs)
+        .some((it) => it.kind !== "crash" && atMs < it.toMs)
+    );
+  }
+
   /** Yields a violation for each origin of which a subscriber lacks more than it was told. */
   function* unreported(
     subscription: Subscription,
@@ -202,7 +215,7 @@ export function topicCheckers({
         yield 1;
         for (const { id, atMs } of receipts) {
           const sinceMs = messages[id]?.call.settledMs ?? Infinity;
-          if (sinceMs >= ready.calledMs - AGE_SLACK_MS) continue;
+          if (sinceMs >= ready.calledMs - AGE_SLACK_MS || mayLackAge(sinceMs, atMs)) continue;
           yield {
             text: `${by} wants no history of ${name}, but received #${id} of ${ms(sinceMs)} at ${ms(atMs)}`,
             atMs,

@@ -338,8 +338,10 @@ export class Topics implements Subsystem, TopicOwner {
     this.#undeclared.clear();
     this.publications.command({ type: "wake" });
     for (const topic of names) {
-      const isSubscribed = this.#open.get(topic)?.decide() ?? false;
-      this.publications.command({ type: "subscribe", topic, isSubscribed });
+      const open = this.#open.get(topic);
+      const isSubscribed = open?.decide() ?? false;
+      const since = open?.options.history === false ? open.since : undefined;
+      this.publications.command({ type: "subscribe", topic, isSubscribed, since });
     }
     this.#resolveReady();
   }

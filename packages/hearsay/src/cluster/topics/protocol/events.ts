@@ -24,7 +24,13 @@ export interface TopicOrigin {
 }
 
 export type PubSubCommand =
-  | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
+  | {
+      readonly type: "subscribe";
+      readonly topic: string;
+      readonly isSubscribed: boolean;
+      /** The start of a subscription that wants no history. */
+      readonly since?: number | undefined;
+    }
   /** Says that subscribers on this node have received all of its own messages so far. */
   | { readonly type: "ownRead"; readonly topic: string }
   /** Asks the directory for the subscribers, before the first publication. */

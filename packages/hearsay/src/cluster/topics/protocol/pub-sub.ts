@@ -65,6 +65,7 @@ import { lagsBehind } from "./slow-lines.ts";
 import { SlowReaders } from "./slow-readers.ts";
 import { headNumber, isRelay, batchAt, payloadsOf, streamEndOf } from "./stream.ts";
 import type { Batch, TopicStream } from "./stream.ts";
+import { StreamStarts } from "./stream-starts.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { TopicRow } from "./streams.ts";
 import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
@@ -119,6 +120,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   private readonly retention: StreamRetention;
   private readonly readers: SlowReaders;
   private readonly declined: DeclinedStreams;
+  private readonly starts: StreamStarts;
   private readonly expected = new ExpectedMessages();
 
   /**
@@ -154,6 +156,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.retention = new StreamRetention(streams, grafts, this.publishers, directory);
     this.readers = new SlowReaders(directory);
     this.declined = new DeclinedStreams(streams, grafts, this.publishers, directory);
+    this.starts = new StreamStarts(streams, peers, directory);
     this.#flow = new FlowControl(streams, queues, this.handOvers, directory, this.readers);
   }
 
@@ -164,7 +167,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       earlier(this.readers.deadline, this.reshapeAt),
     );
     return earlier(
-      earlier(edges, peers),
+      earlier(earlier(edges, peers), this.starts.deadline),
       earlier(this.expected.deadline, this.handOvers.multicasts.deadline),
     );
   }
@@ -310,7 +313,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "publish":
         return this.#publish(command, rng, context);
       case "subscribe":
-        this.#subscribe(command.topic, command.isSubscribed, context);
+        this.#subscribe(command.topic, command.isSubscribed, command.since ?? -Infinity, context);
         return this.handOvers.reviewAll(context);
       case "ownRead":
         for (const own of this.#ownStreams(command.topic)) own.delivered = headNumber(own);
@@ -391,6 +394,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         if (stream.isOwn) stream.declined = stream.head;
         return this.eager.onDeclined(stream, peer, context);
       }
+      case "startQuery":
+        return this.starts.onQuery(message, peer, context);
+      case "startAnswer":
+        return this.starts.onAnswer(message, context);
       case "streamAck":
         return this.handOvers.multicasts.onAck(peer, message.id, [], context);
       case "streamMulticast": {
@@ -423,6 +430,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     this.queues.onDown(peer, reason === "replaced", affected, now);
     this.grafts.onSourceLost(peer, now);
+    this.starts.onSessionLost(peer, reason === "refused", context);
     if (reason === "refused") {
       this.grafts.onEnded(peer, now);
       this.readers.forget(peer);
@@ -437,6 +445,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.queues.forget(signal.peer);
     this.silent.forget(signal.peer);
     this.readers.forget(signal.peer);
+    this.starts.onSessionLost(signal.peer, true, context);
     if (this.#peers.has(signal.peer)) this.publishers.onGone(this.#peers.nameOf(signal.peer));
     if (signal.reason === "left") this.grafts.onEnded(signal.peer, context.now);
     else this.grafts.onSourceLost(signal.peer, context.now);
@@ -464,6 +473,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.handOvers.reviewAll(context);
     this.handOvers.multicasts.timeout(context);
     this.expected.timeout(context);
+    this.starts.timeout(context);
   }
 
   /** Returns whether a peer lags behind the other receivers of the stream that it was last sent. */
@@ -551,6 +561,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const { streams, eager, lazy, grafts } = this;
     const count = end.position - grafts.historyOf(stream);
     if (count > 0 && isDue(streams.topicOf(stream), end, context.now)) {
+      // The report must follow the messages that precede the gap.
+      this.starts.release(stream.name.id, context);
       reportLoss(stream, headNumber(stream) + 1, end.number, count, context);
     }
     streams.skip(stream, end, context.now);
@@ -585,6 +597,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       return isDeclined ? this.declined.decline(stream, peer, context) : undefined;
     }
     const publishedAt = (now - ageMs) as Instant;
+    stream.source = peer;
     stream.askAfterMs = message.askAfterMs;
     stream.isPaced = message.isUnpaced !== true;
     const isLate = this.#isLargeAndLate(stream, message, peer, context);
@@ -621,7 +634,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         : undefined;
     }
     stream.delivered = number + count - 1;
-    effects.notify<BatchReceived>({
+    const event: BatchReceived = {
       type: "runReceived",
       topic: name.topic,
       origin: name.origin,
@@ -633,7 +646,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       ageMs,
       isPaced: stream.isPaced,
       trace,
-    });
+    };
+    this.starts.deliver(stream, position, event, topic.since, context);
   }
 
   /**
@@ -721,12 +735,13 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     return topics.flatMap((one) => one?.own ?? []);
   }
 
-  #subscribe(name: string, isSubscribed: boolean, context: PubSubContext): void {
+  #subscribe(name: string, isSubscribed: boolean, since: number, context: PubSubContext): void {
     const { streams } = this;
     if (isSubscribed === (streams.topic(name)?.isSubscribed ?? false)) return;
     const topic = streams.openTopic(name);
     topic.isSubscribed = isSubscribed;
     topic.readyAt = NEVER;
+    topic.since = since;
     context.effects.signalDirectory({ type: "declare", kind: "topic", name, isOpen: isSubscribed });
     if (isSubscribed) {
       this.unsettled.add(name);
@@ -734,6 +749,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     this.readers.setOwn(name, "none", context);
     this.declined.onReaders(name, "none", false, context.now);
+    this.starts.onUnsubscribed(name, topic.streams ?? []);
     this.unsettled.delete(name);
     topic.successor = undefined;
     for (const stream of topic.streams ?? []) if (!stream.isOwn) this.#leave(stream, context);

@@ -98,6 +98,10 @@ export interface TopicStream {
   delivered: number;
   /** At a subscriber: messages up to this number may have been delivered in a forgotten stream. */
   watermark: number;
+  /** At a subscriber: the peer from which the latest batch came. */
+  source: PeerId;
+  /** For a subscription without history: the first position to deliver, once it is known. */
+  start: number | undefined;
   /** Whether `StreamRetention` has the stream in its queue. */
   isKept: boolean;
 }
@@ -130,6 +134,8 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     leftAtHead: 0,
     delivered: 0,
     watermark: 0,
+    source: NO_PEER,
+    start: undefined,
     isKept: false,
   };
 }
@@ -192,6 +198,22 @@ export function ageOf(publishedAt: number, now: Instant, cameAt: number = publis
   const ms = Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);
   const heldMs = Math.min(ms, now - cameAt);
   return ms - Math.floor(Math.min(heldMs / 10, 250 + heldMs / 1000, MAX_MARGIN_MS));
+}
+
+/** Returns the last position that is known to be older than the given age, with its own age. */
+export function lastOlderThan(
+  stream: TopicStream,
+  olderThanMs: number,
+  now: Instant,
+): { position: number; ageMs: number } | undefined {
+  const { batches, firstBatch, floor, floorAt } = stream;
+  for (let i = batches.length - 1; i >= firstBatch; i--) {
+    const { position, count, publishedAt, cameAt } = batches[i] as KeptBatch;
+    const ageMs = ageOf(publishedAt, now, cameAt);
+    if (ageMs > olderThanMs) return { position: position + count - 1, ageMs };
+  }
+  const ageMs = floor === 0 ? 0 : ageOf(floorAt, now);
+  return ageMs > olderThanMs ? { position: floor, ageMs } : undefined;
 }
 
 export function isRelay({ reach }: { readonly reach: number }): boolean {

@@ -23,6 +23,8 @@ export interface TopicRow {
    * value is `NEVER` until the subscription is settled.
    */
   readyAt: Instant;
+  /** Messages from before this time are not wanted. It is `-Infinity` with history. */
+  since: number;
   /** The next subscriber on the ring, to which all streams were last announced. */
   successor: PeerId | undefined;
   /**
@@ -140,6 +142,7 @@ export class TopicStreams {
       name,
       isSubscribed: false,
       readyAt: NEVER,
+      since: -Infinity,
       successor: undefined,
       isFlat: true,
       streams: undefined,

@@ -11,6 +11,8 @@
  *     ◀── echo      all subscribers in the subtree have reached that position
  *     ◀── readersBehind   the subscriber's readers are far behind, or have caught up
  *     ◀── declined  a reader is full, so the subscriber will ask for the batches later
+ *     ◀── startQuery  where does the stream start for a subscription without history?
+ *     startAnswer ──▶ after this position
  *
  * @module
  */
@@ -20,6 +22,7 @@ import {
   bytes,
   channelMessage,
   int,
+  list,
   optional,
   record,
   text,
@@ -155,6 +158,24 @@ export interface ReadersMessage {
   readonly isAll: boolean;
 }
 
+/** Asks for the last position of a stream that is older than the given age. */
+export interface StartQuery {
+  readonly type: "startQuery";
+  readonly id: number;
+  readonly olderThanMs: number;
+  /** The members that the query passed before its sender, which prevents a loop. */
+  readonly path: readonly string[];
+}
+
+/** The position is 0 if no message is known to be that old. */
+export interface StartAnswer extends Omit<StartQuery, "type"> {
+  readonly type: "startAnswer";
+  readonly position: number;
+  readonly ageMs: number;
+}
+
+export const MAX_QUERY_RELAYS = 16;
+
 /** The messages that a subscriber receives about a stream. */
 export type SubscriberMessage = BatchMessage | HaveMessage | GoneMessage | StreamMulticastMessage;
 
@@ -164,7 +185,9 @@ export type PubSubMessage =
   | PruneMessage
   | StreamAckMessage
   | ReadersMessage
-  | DeclinedMessage;
+  | DeclinedMessage
+  | StartQuery
+  | StartAnswer;
 
 const CHANNEL = registeredChannel("plumtree");
 /** This value equals `MAX_TOPIC_BYTES` of the broadcast protocols. */
@@ -172,6 +195,7 @@ const TOPIC_BYTES = 128;
 
 const count = int(0, WHOLE_RING);
 const edge = { isTree: bool(), reach: count };
+const query = { id: count, olderThanMs: count, path: list(text(MAX_NAME_BYTES), MAX_QUERY_RELAYS) };
 const stream = record<StreamName>({
   id: count,
   topic: text(TOPIC_BYTES),
@@ -234,6 +258,12 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     isAll: bool(),
   }),
   channelMessage<DeclinedMessage>(CHANNEL, 72, "streamDeclined", { id: count }),
+  channelMessage<StartQuery>(CHANNEL, 73, "startQuery", query),
+  channelMessage<StartAnswer>(CHANNEL, 74, "startAnswer", {
+    ...query,
+    position: count,
+    ageMs: count,
+  }),
 ];
 
 /** The context that the components of `PubSub` get with each input. */

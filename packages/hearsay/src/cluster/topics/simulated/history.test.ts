@@ -71,3 +71,33 @@ test.for(["20s", "5m", "1h"] as const)(
     );
   },
 );
+
+test.for([2, 16])(
+  "history: false replays nothing that has waited in a connection: %i nodes",
+  async (size) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const names = Array.from({ length: size }, (_, i) => `n${i}`);
+      const nodes = await cluster.form(names, {}, (node) => void node.on("trouble", () => {}));
+      const [first, ...others] = nodes as [HearsayNode, ...HearsayNode[]];
+      const listen = (node: HearsayNode): unknown[] => {
+        const values: unknown[] = [];
+        node.topic("room", { history: false }).subscribe(({ value }) => values.push(value));
+        return values;
+      };
+      others.forEach(listen);
+      await Promise.all(others.map((node) => node.topic("room").ready()));
+      await first.topic("room").publish("opens the connections");
+      await cluster.sleep("1s");
+      cluster.partition(names.slice(0, 1), names.slice(1));
+      await first.topic("room").publish("old");
+      await cluster.sleep("3s");
+      for (const node of others) await node.topic("room").close();
+      const got = others.map(listen);
+      await first.topic("room").publish("new");
+      cluster.repair();
+      await cluster.until(() => got.every((values) => values.includes("new")), { within: "2m" });
+      expect(got).toEqual(others.map(() => ["new"]));
+    });
+  },
+);

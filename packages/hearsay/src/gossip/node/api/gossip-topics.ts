@@ -52,9 +52,11 @@ export class GossipTopics {
       await flush(name);
     };
     const ownHistory = (name: string): OwnMessage[] =>
-      (this.#unread?.of(name, "own", owner.clock.now()) ?? []).map((message) => {
-        return { ...message, origin: nameOfOrigin(message.origin) };
-      });
+      (this.#unread?.of(name, "own", owner.clock.now()) ?? []).map(
+        ({ origin, number, payload }) => {
+          return { origin: nameOfOrigin(origin), number, payload };
+        },
+      );
     this.#owner = { ...owner, reconsider: noop, closeTopic, ownHistory };
   }
 

@@ -518,6 +518,11 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal */
+  get since(): number {
+    return this.#since;
+  }
+
+  /** @internal */
   get hasSubscribed(): boolean {
     return this.#hasSubscribed;
   }

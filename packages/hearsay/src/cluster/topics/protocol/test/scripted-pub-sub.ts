@@ -34,6 +34,8 @@ export function subscriber(others: number[] = [], config?: Partial<PubSubConfig>
 export class ScriptedPubSub extends Scripted<PubSub, PubSubEvent, number> {
   readonly members = new Set([...MANY, PUBLISHER]);
   readonly forgotten = new Set<number>();
+  /** The peers that run 0.9. */
+  readonly previous = new Set<number>();
   readonly degraded = new Set<number>();
   readonly zones = new Map<number, string>();
   /** Since when each session has waited for an acknowledgement. */
@@ -69,6 +71,7 @@ export class ScriptedPubSub extends Scripted<PubSub, PubSubEvent, number> {
     const peers = {
       has: (peer: number) => peer > 0 && !this.forgotten.has(peer),
       nameOf: (peer: number) => `n${peer}`,
+      releaseOf: (peer: number) => (this.previous.has(peer) ? 9 : 10),
     };
     this.machine = new PubSub({
       name: "self",
@@ -211,6 +214,10 @@ function describeMessage(message: PubSubMessage): string {
       return `wave ${message.head}${reach}`;
     case "readersBehind":
       return `${message.isAll ? "all" : message.isAny ? "some" : "none"} behind`;
+    case "startQuery":
+      return ["older than", message.olderThanMs, ...message.path].join(" ");
+    case "startAnswer":
+      return ["old up to", message.position, ...message.path].join(" ");
     default:
       return `echo ${message.id}`;
   }
