@@ -1,6 +1,7 @@
 /**
- * The seeds that have left gracefully. Such a seed may restart without finding a member, and then
- * gathers all new instances in a second cluster. Healing does not count it as lost.
+ * The departed seeds that healing does not look for: those that have left gracefully, and dead
+ * members that the program had joined explicitly. Such a seed may restart without finding a member,
+ * and then gathers all new instances in a second cluster.
  *
  * Invariant: a few members call the seeds until a member lives at each of these addresses again.
  * @see docs/protocols/bootstrap.md#seeds-that-leave

@@ -97,6 +97,11 @@ describe("a seed that has left", () => {
     expect(node.run(60_000).take(/call/u)).toEqual(["call 2"]);
   });
 
+  test("is also an explicitly joined member that has died", () => {
+    const node = lose(joined("x").input(byHand("x")), "x", false);
+    expect(node.run(3000).timesOf("call 1,x")).toEqual([2000]);
+  });
+
   test("differs from a dead seed and from other members, which cause no call", () => {
     const node = lose(lose(joined("m"), "m"), "1", false);
     expect(node.run(60_000).take(/call/u)).toEqual([]);

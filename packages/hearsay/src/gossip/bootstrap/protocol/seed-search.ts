@@ -160,8 +160,10 @@ export class SeedSearch {
         if (input.listFrom !== undefined) this.#onList(input.listFrom, input.epoch, step);
         return this.#planFetch(now);
       case "memberGone": {
-        const isSeed = input.hasLeft && this.#allAddresses.includes(input.address);
-        return this.#departed.onMemberGone(isSeed ? input.address : undefined, now);
+        // Healing looks for a dead seed of the options, but does not know the joined addresses.
+        const { address, hasLeft } = input;
+        const seeds = hasLeft ? this.#allAddresses : this.#joined;
+        return this.#departed.onMemberGone(seeds.includes(address) ? address : undefined, now);
       }
     }
   }
