@@ -60,6 +60,12 @@ function explainBind(
           ? `choose a port that "netsh interface ipv4 show excludedportrange protocol=${protocol.toLowerCase()}" does not list`
           : "choose a port above 1023, or give it the right to bind low ports",
       ];
+    case "ERR_ACCESS_DENIED":
+      return [
+        "ERR_SOCKET",
+        "the permission model of Node.js denies this process the network",
+        "start it with --allow-net",
+      ];
     case "EMFILE":
     case "ENFILE":
       return [
