@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 /** A variable, a command of the agent, or a flag other than the flags of Node.js. */
 const OF_OTHER_NODES =
-  /HEARSAY_\w+|`hearsay [a-z]+|`--[a-z]+|[a-z] --(?!allow-fs-)[a-z]+[ -][a-z]/gu;
+  /HEARSAY_\w+|`hearsay [a-z]+|`--[a-z]+|[a-z] --(?!allow-fs-|allow-net)[a-z]+[ -][a-z]/gu;
 
 /** The sources of a module and of all modules that it loads, by URL. */
 function sourcesOf(url: URL, found = new Map<string, string>()): Map<string, string> {
