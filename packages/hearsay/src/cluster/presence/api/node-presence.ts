@@ -72,6 +72,7 @@ export class NodePresence implements Subsystem {
   #channel: ReliableChannel<Message> | undefined;
   #refs = 0;
   #isDue = false;
+  #hasMetMember = false;
   #hasReportedUnreached = false;
   #error: Error | undefined;
 
@@ -168,6 +169,7 @@ export class NodePresence implements Subsystem {
 
   #onUp(member: string): void {
     this.#members.set(member, false);
+    this.#hasMetMember = true;
     for (const message of this.#messages(this.table.refsOf(this.#self), true)) {
       this.open().post(member, message).catch(this.#report);
     }
@@ -218,8 +220,8 @@ export class NodePresence implements Subsystem {
   }
 
   /**
-   * Sends the changed entries to all members. A member that is not up yet receives all entries when
-   * it comes up.
+   * Sends the changed entries to all members. A member that is not up yet may receive changes too,
+   * so no change is skipped after the first message, even while no member is up.
    */
   #publish(): void {
     // Send deletions first, so that a receiver does not exceed the memory limit between two
@@ -227,7 +229,7 @@ export class NodePresence implements Subsystem {
     const isGone = (ref: number): number => Number(!this.table.entry(this.#self, ref));
     const refs = [...this.#unsent].sort((a, b) => isGone(b) - isGone(a));
     this.#unsent.clear();
-    if (this.#members.size === 0 || refs.length === 0) return;
+    if (!this.#hasMetMember || refs.length === 0) return;
     for (const message of this.#messages(refs, false)) {
       this.open().post(undefined, message).catch(this.#report);
     }
