@@ -24,12 +24,14 @@ export function judge(run: Run): Verdict {
   const findings = new Map<string, Finding>();
   const examined = new Map<string, number>();
   const costs = new Map<string, number[]>();
+  // Until this release has run, a violation can only show a bug of the previous release.
+  const firstMs = run.history.instances.find((it) => it.release === "current")?.startMs ?? Infinity;
   for (const workload of run.workloads.values()) {
     for (const [checker, check] of Object.entries(workload.checkers)) {
       let count = 0;
       for (const outcome of check()) {
         if (typeof outcome === "number") count += outcome;
-        else {
+        else if (outcome.atMs >= firstMs) {
           const kind = expectedKindOf(checker, outcome, run);
           findings.getOrInsert(`${checker} ${kind}`, { text: outcome.text, checker, kind });
         }

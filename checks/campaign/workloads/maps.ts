@@ -86,16 +86,9 @@ function tables<Value extends Table>(kind: TableKind<Value>): MakeWorkload {
               ...(lifeMs < Infinity && { ttlMs: lifeMs }),
             });
           };
-          // A map asks for its spare only after its first copy. The previous release has no watches,
-          // so a first copy can wait half a minute for the suspicion of a crashed replica.
-          const awaitsSuspect = (toMs: number): boolean =>
-            app.instance.release === "previous" &&
-            toMs <= ready.settledMs &&
-            history.faults.some((it) => it.kind === "crash" && it.fromMs < toMs);
           const mayLack = (fromMs: number, toMs: number): boolean =>
             copies === 1 &&
-            (awaitsSuspect(toMs) ||
-              !history.instances.some((it) => it !== app.instance && it.serves(fromMs, toMs)));
+            !history.instances.some((it) => it !== app.instance && it.serves(fromMs, toMs));
           const verb = key === "*" ? "destroy" : lifeMs === 0 ? "delete" : "set";
           const what = `${name}.${verb}(${key}, #${made.id}, ${JSON.stringify({ ...options, lifeMs })})`;
           // A deletion from a set waits for the first copy, which has no timeout.
