@@ -3,14 +3,15 @@ import { expect, test } from "vitest";
 import { NEVER, restoreState, saveState } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { OwnQueries } from "./own-queries.ts";
+import { ANSWER_IS_ACK, QUERY_FLAG } from "./wire.ts";
 import type { Query } from "./wire.ts";
 
 const MEMBERS = Array.from({ length: 100 }, (_, i) => `m${i}`);
 
-function started(count: number, timeoutMs: number): OwnQueries {
+function started(count: number, timeoutMs: number, flags = 0): OwnQueries {
   const own = new OwnQueries();
   for (let id = 1; id <= count; id++) {
-    const query = { id, ltime: id, name: "load", timeoutNs: timeoutMs * 1e6 } as Query;
+    const query = { id, ltime: id, name: "load", flags, timeoutNs: timeoutMs * 1e6 } as Query;
     own.start(id, query, MEMBERS, 0 as Instant, timeoutMs);
   }
   return own;
@@ -50,4 +51,31 @@ test("a query that has ended is not sent again, and leaves no timer", () => {
   expect(burstsBefore(own, 4).flat()).toHaveLength(32);
   expect(wake(own)).toEqual([]);
   expect([own.size, own.deadline]).toEqual([0, NEVER]);
+});
+
+/** Delivers an answer to the first query, and returns the types of the resulting events. */
+function answer(own: OwnQueries, from: string, flags: number): string[] {
+  const types: string[] = [];
+  own.handleAnswer(
+    { type: "answer", ltime: 1, id: 1, from, flags, payload: undefined },
+    { askAgain() {}, notify: ({ type }) => void types.push(type), drop() {} },
+  );
+  return types;
+}
+
+test("members that never respond do not use up the retries of the others", () => {
+  expect(new Set(burstsBefore(started(1, 4000), 3000).flat()).size).toBe(MEMBERS.length);
+});
+
+test("a member that has only acknowledged is asked again, after the silent members", () => {
+  const own = started(1, 4000, QUERY_FLAG.ack);
+  for (const name of MEMBERS.slice(0, 99)) answer(own, name, ANSWER_IS_ACK);
+  expect(wake(own).slice(0, 3)).toEqual(["1 m99", "1 m0", "1 m1"]);
+});
+
+test("a response stands in for a lost acknowledgement", () => {
+  const own = started(1, 4000, QUERY_FLAG.ack);
+  expect(answer(own, "m0", 0)).toEqual(["serfAck", "serfAnswer"]);
+  expect([...answer(own, "m0", ANSWER_IS_ACK), ...answer(own, "m0", 0)]).toEqual([]);
+  expect(answer(started(1, 4000), "m0", 0)).toEqual(["serfAnswer"]);
 });

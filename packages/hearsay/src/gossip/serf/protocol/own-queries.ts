@@ -6,7 +6,7 @@
 import { Deadlines, earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { SerfQueryProgress } from "./commands.ts";
-import { ANSWER_IS_ACK, payloadOf, PING_QUERY } from "./wire.ts";
+import { ANSWER_IS_ACK, payloadOf, PING_QUERY, QUERY_FLAG } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
 
 /**
@@ -17,7 +17,7 @@ export const MAX_OWN_QUERIES = 256;
 
 /**
  * The number of members to which a query is resent in one round, which bounds the burst. Further
- * members get the query by gossip.
+ * members take their turn in the next round.
  */
 const MAX_ASKED_AGAIN = 64;
 
@@ -32,7 +32,7 @@ const BURST_GAP_MS = 2;
  * A query's timeout is divided into this many rounds. The query is resent between the rounds, which
  * gives three retries.
  */
-const ROUNDS = 4;
+export const ROUNDS = 4;
 
 interface OwnQuery {
   readonly id: number;
@@ -84,8 +84,13 @@ export class OwnQueries {
     const { from } = answer;
     const isAck = (answer.flags & ANSWER_IS_ACK) !== 0;
     const received = isAck ? query.acked : query.answered;
-    // An answer can arrive several times if it was relayed.
+    // An answer can arrive several times if it was relayed or sent again.
     if (received.has(from)) return;
+    // A response can end the query, so it stands in for an acknowledgement that was lost.
+    if (!isAck && (query.message.flags & QUERY_FLAG.ack) !== 0 && !query.acked.has(from)) {
+      query.acked.add(from);
+      effects.notify({ type: "serfAck", id, from });
+    }
     received.add(from);
     if (isAck) effects.notify({ type: "serfAck", id, from });
     else effects.notify({ type: "serfAnswer", id, from, payload: payloadOf(answer) });
@@ -106,12 +111,17 @@ export class OwnQueries {
   }
 
   /**
-   * Resends the query to members that gossip may have missed. A member that already has the query
-   * ignores the duplicate.
+   * Resends the query to members that have not responded, first to those that may have missed it. A
+   * member that already has the query repeats its answers, and does not run its handler again.
    */
   #askAgain({ id, message, deadline, waiting, acked }: OwnQuery, now: Instant): void {
-    const silent = [...waiting].filter((name) => !acked.has(name));
-    for (const name of silent.slice(0, MAX_ASKED_AGAIN)) this.repeats.push([id, name]);
+    const silent = [...waiting].toSorted((a, b) => Number(acked.has(a)) - Number(acked.has(b)));
+    for (const name of silent.slice(0, MAX_ASKED_AGAIN)) {
+      this.repeats.push([id, name]);
+      // Move the member to the end, because members without a handler never respond.
+      waiting.delete(name);
+      waiting.add(name);
+    }
     const round = message.timeoutNs / 1_000_000 / ROUNDS;
     this.deadlines.set(id, earlier(deadline, later(now, round)));
   }

@@ -2,10 +2,11 @@
  * Sends this node's queries, and answers and forwards the queries of other members.
  *
  *     ask ─▶ OwnQueries ─────────────────────────────▶ responses, until all have responded
- *      └──▶ take ─▶ forward once ─▶ do filters match? ─▶ open ─▶ respond ─▶ send
+ *      └──▶ take ─▶ forward once ─▶ do filters match? ─▶ open ─▶ respond ─▶ keep, send
  *
  * Responses are sent only to members. Otherwise, a forged query could make a whole cluster send
- * packets to an arbitrary address.
+ * packets to an arbitrary address. A response is kept until the query's deadline. It is sent again
+ * if the requester repeats the query, and it waits for a requester whose join has not arrived yet.
  * @module
  */
 import { decodeUtf8, NO_BYTES } from "../../../core/codec/index.ts";
@@ -26,10 +27,12 @@ import type { SerfCommand } from "./commands.ts";
 import type { SerfLayerOptions } from "./config.ts";
 import { encodeConflictAnswer } from "./conflict.ts";
 import { encodeFilters, matchFilters } from "./filters.ts";
+import { KeptAnswers } from "./kept-answers.ts";
+import type { Kept, ReturnPath } from "./kept-answers.ts";
 import { LamportClock } from "./lamport-clock.ts";
 import type { LayerMessage } from "./multicast-wire.ts";
 import { done, fits, refuse } from "./outcomes.ts";
-import { MAX_OWN_QUERIES, OwnQueries } from "./own-queries.ts";
+import { MAX_OWN_QUERIES, OwnQueries, ROUNDS } from "./own-queries.ts";
 import type { OwnQueriesEffects } from "./own-queries.ts";
 import { SeenBuffer } from "./seen-buffer.ts";
 import type { Spreader } from "./spreader.ts";
@@ -67,11 +70,7 @@ interface SeenQuery {
 export const MAX_OPEN_QUERIES = 4096;
 
 /** A received query that this node has not answered yet. */
-interface OpenQuery extends SeenQuery {
-  /** The address to which the response is sent. */
-  readonly requester: Address;
-  readonly relayFactor: number;
-}
+interface OpenQuery extends SeenQuery, ReturnPath {}
 
 type Effects = TenantEffects<LayerMessage>;
 
@@ -83,6 +82,7 @@ export class Queries {
   private readonly seen = new SeenBuffer<SeenQuery>(this.clock, { isSame: isSameQuery });
   private readonly open = new LazyMap<string, OpenQuery>();
   private readonly openUntil = new Deadlines<string>();
+  private readonly kept = new KeptAnswers();
   private readonly own = new OwnQueries();
 
   constructor(options: SerfLayerOptions, maxBytes: number, spreader: Spreader) {
@@ -92,7 +92,7 @@ export class Queries {
   }
 
   get deadline(): Instant {
-    return earlier(this.own.deadline, this.openUntil.next);
+    return earlier(this.own.deadline, earlier(this.openUntil.next, this.kept.deadline));
   }
 
   ask(
@@ -144,6 +144,8 @@ export class Queries {
     this.clock.witness(ltime);
     const sighting = this.seen.see({ ltime, id });
     if (sighting === "old") effects.drop("oldQuery");
+    // A requester repeats a query in a multicast, whereas gossip delivers many copies of any query.
+    if (sighting === "repeated" && isSpread) this.#answerAgain(keyOf(query), now, rng, effects);
     if (sighting !== "new") return;
     if ((flags & QUERY_FLAG.noBroadcast) === 0) {
       if (isSpread) this.#spreader.gossipToPlain(query, effects);
@@ -155,17 +157,20 @@ export class Queries {
     if (result !== "matches") return;
     const address = formatAddress(query.addr, query.port);
     if (address === undefined) return effects.drop("badAddress");
-    const deadline = later(now, Math.min(Math.max(timeoutNs, 0) / 1_000_000, MAX_QUERY_MS));
-    const key = `${ltime}-${id}`;
-    this.open.set(key, { ltime, id, requester: address, relayFactor: query.relayFactor });
+    const timeoutMs = Math.min(Math.max(timeoutNs, 0) / 1_000_000, MAX_QUERY_MS);
+    const deadline = later(now, timeoutMs);
+    const key = keyOf(query);
+    // Half a round, so that each of the requester's retries is answered despite jitter.
+    const gapMs = timeoutMs / ROUNDS / 2;
+    const open = { ltime, id, requester: address, relayFactor: query.relayFactor, deadline, gapMs };
+    this.open.set(key, open);
     this.openUntil.set(key, deadline);
     if (this.open.size > MAX_OPEN_QUERIES) this.#expire(this.openUntil.next);
     if ((flags & QUERY_FLAG.ack) !== 0) {
-      const ack = this.#answerTo(query, undefined, ANSWER_IS_ACK);
-      this.#send(ack, address, query.relayFactor, rng, effects);
+      this.#answer(open, this.#answerTo(query, undefined, ANSWER_IS_ACK), now, rng, effects);
     }
     if (name === PING_QUERY) return;
-    if (name === CONFLICT_QUERY) return this.#describe(query, address, rng, effects);
+    if (name === CONFLICT_QUERY) return this.#describe(query, open, now, rng, effects);
     const from = query.sourceNode;
     const asked = { name, payload: payloadOf(query), ltime, from, address, deadline, at: now };
     effects.notify({ type: "serfQuery", key, ...asked });
@@ -187,7 +192,7 @@ export class Queries {
     if (!fits("respond", ANSWER.sizeOf(answer), this.#maxBytes, id, effects)) return;
     this.open.delete(key);
     this.openUntil.delete(key);
-    this.#send(answer, query.requester, query.relayFactor, rng, effects);
+    this.#answer(query, answer, now, rng, effects);
     done(id, effects);
   }
 
@@ -201,8 +206,14 @@ export class Queries {
     this.own.handleAnswer(answer, this.#ownEffects(effects));
   }
 
+  /** Sends the answers to queries that arrived before their requester's join. */
+  handlePeerUp(now: Instant, rng: Rng, effects: Effects): void {
+    for (const kept of this.kept.unsent()) this.#send(kept, kept.answers, now, rng, effects);
+  }
+
   handleTimeout(now: Instant, effects: Effects): void {
     this.own.handleTimeout(now, this.#ownEffects(effects));
+    this.kept.expire(now, effects);
     this.#expire(now);
   }
 
@@ -210,12 +221,12 @@ export class Queries {
    * Answers a name conflict query with the address of the named member. A node does not answer a
    * query about its own name.
    */
-  #describe(query: Query, address: Address, rng: Rng, effects: Effects): void {
+  #describe(query: Query, open: OpenQuery, now: Instant, rng: Rng, effects: Effects): void {
     const name = textOf(payloadOf(query));
     if (name === undefined) return effects.drop("notUtf8");
     if (name === this.#options.name) return;
     const payload = encodeConflictAnswer(this.#options.members.describe(name));
-    this.#send(this.#answerTo(query, payload, 0), address, query.relayFactor, rng, effects);
+    this.#answer(open, this.#answerTo(query, payload, 0), now, rng, effects);
   }
 
   #answerTo(
@@ -226,12 +237,35 @@ export class Queries {
     return { type: "answer", ltime, id, from: this.#options.name, flags, payload };
   }
 
-  /** Sends a response. If the query has a relay factor, other members relay the response too. */
-  #send(answer: QueryAnswer, to: Address, relayFactor: number, rng: Rng, effects: Effects): void {
-    const { address, peers, sampler } = this.#options;
-    if (to === address) return this.handleAnswer(answer, effects);
+  #answer(query: OpenQuery, answer: QueryAnswer, now: Instant, rng: Rng, effects: Effects): void {
+    if (query.requester === this.#options.address) return this.handleAnswer(answer, effects);
+    const kept = this.kept.add(keyOf(query), query, answer, effects);
+    this.#send(kept, [answer], now, rng, effects);
+  }
+
+  #answerAgain(key: string, now: Instant, rng: Rng, effects: Effects): void {
+    const kept = this.kept.toRepeat(key, now);
+    if (kept !== undefined) this.#send(kept, kept.answers, now, rng, effects);
+  }
+
+  /** Sends some of the kept answers, if their requester is a member. */
+  #send(
+    kept: Kept,
+    answers: readonly QueryAnswer[],
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    if (!this.#isMember(kept.path.requester)) return;
+    kept.sentAt = now;
+    for (const answer of answers) this.#transmit(answer, kept.path, rng, effects);
+  }
+
+  /** If the query has a relay factor, other members relay the answer too. */
+  #transmit(answer: QueryAnswer, path: ReturnPath, rng: Rng, effects: Effects): void {
+    const { requester: to, relayFactor } = path;
+    const { peers, sampler } = this.#options;
     const peer = peers.at(to);
-    if (!this.#isMember(to)) return effects.drop("answerToStranger");
     effects.send(peer, answer);
     if (relayFactor === 0 || sampler.size < relayFactor) return;
     const target = { ip: addressBytes(to), port: addressPort(to), zone: "" };
@@ -256,10 +290,14 @@ export class Queries {
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),
       askAgain: (name, query) => {
-        const member = this.#options.members.describe(name);
+        const { name: self, members, peers } = this.#options;
+        const member = name === self ? undefined : members.describe(name);
         const at = member && formatAddress(member.addr, member.port);
         if (at === undefined || !this.#isMember(at)) return;
-        this.#spreader.sendToMember(this.#options.peers.at(at), query, effects);
+        const peer = peers.at(at);
+        // If this node has just joined, the member may be waiting for that join.
+        effects.signal({ type: "introduce", peer, name: self });
+        this.#spreader.sendToMember(peer, query, effects);
       },
     };
   }
@@ -289,6 +327,10 @@ function textOf(bytes: Uint8Array): string | undefined {
     if (error instanceof DecodeError) return undefined;
     throw error;
   }
+}
+
+function keyOf({ ltime, id }: SeenQuery): string {
+  return `${ltime}-${id}`;
 }
 
 function isSameQuery({ id }: SeenQuery, other: SeenQuery): boolean {

@@ -84,6 +84,19 @@ const query = (fields: Partial<Query> = {}): Query => ({
   ...fields,
 });
 
+function retryOf(message: Query): LayerMessage {
+  const packet = pack([encodeSpreadMessage(message)]);
+  return { type: "multicast", to: "self", until: undefined, packet };
+}
+
+/** The answers that were sent: "ack", or the bytes of a response. */
+function answersIn(effects: ReturnType<RecordedEffects<LayerMessage>["take"]>): string[] {
+  return effects.flatMap((effect) => {
+    if (effect.type !== "send" || effect.message.type !== "answer") return [];
+    return [effect.message.payload?.join() ?? "ack"];
+  });
+}
+
 test("a leave intent about this node is refuted with a later join intent", () => {
   const { hear } = layer();
   const message = { type: "joinIntent", node: "self", ltime: 64 } as const;
@@ -211,7 +224,7 @@ test("what crashes Serf agents is not passed on", () => {
 });
 
 test("a query is passed on whether it is for us or not, and answered for members alone", () => {
-  const { hear, peer, command } = layer();
+  const { hear, peer, command, wait } = layer();
   const ack = { type: "answer", ltime: 1, id: 7, from: "self", flags: 1, payload: undefined };
   const received = hear(query());
   expect(received.map(({ type }) => type)).toEqual(["sendTo", "offer", "send", "notify"]);
@@ -223,12 +236,39 @@ test("a query is passed on whether it is for us or not, and answered for members
   expect(hear(query({ id: 8, filters: [elsewhere] })).map(({ type }) => type)).toEqual(["offer"]);
 
   const forged = hear(query({ id: 9, addr: addressBytes(unknownPeer) }));
-  expect(forged).toContainEqual({ type: "drop", reason: "answerToStranger" });
+  expect(answersIn(forged)).toEqual([]);
   const payload = new Uint8Array(1);
   expect(command({ type: "respond", id: 1, query: "1-9", payload })).toMatchObject([
-    { type: "drop", reason: "answerToStranger" },
     { type: "notify" },
   ]);
+  expect(wait(1000)).toContainEqual({ type: "drop", reason: "answerToStranger" });
+});
+
+test("a repeated query gets the same answers until its deadline, and is delivered once", () => {
+  const { hear, command, wait, serf } = layer();
+  hear(query());
+  wait(250);
+  expect(answersIn(hear(retryOf(query())))).toEqual(["ack"]);
+  command({ type: "respond", id: 1, query: "1-7", payload: Uint8Array.of(42) });
+  expect(hear(retryOf(query()))).toEqual([]);
+  wait(250);
+  // A copy that arrives by gossip is not a retry.
+  expect(hear(query())).toEqual([]);
+  const repeated = hear(retryOf(query()));
+  expect([answersIn(repeated), repeated.length]).toEqual([["ack", "42"], 2]);
+  wait(500);
+  expect([hear(retryOf(query())), serf.deadline]).toEqual([[], NEVER]);
+});
+
+test("the answers to a query that overtook its requester's join are sent at that join", () => {
+  const { hear, command, signal, states, peer, wait } = layer({ self: "alive" });
+  expect(answersIn(hear(query()))).toEqual([]);
+  const respond = { type: "respond", id: 1, query: "1-7", payload: Uint8Array.of(42) } as const;
+  expect(answersIn([...command(respond), ...hear(retryOf(query()))])).toEqual([]);
+  states["other"] = "alive";
+  expect(answersIn(signal({ type: "peerUp", peer }))).toEqual(["ack", "42"]);
+  expect(answersIn(signal({ type: "peerUp", peer }))).toEqual([]);
+  expect(wait(1000)).toEqual([]);
 });
 
 test("an answer is relayed to members alone", () => {

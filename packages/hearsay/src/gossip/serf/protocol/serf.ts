@@ -135,6 +135,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
       case "signal":
         this.networkMap?.handleSignal(input.signal, this.#options.peers, rng);
         this.spreader.ring.handleSignal(input.signal);
+        if (input.signal.type === "peerUp") this.queries.handlePeerUp(now, rng, effects);
         return this.#handleSignal(input.signal, now, effects);
       case "timeout":
         this.spreader.handleTimeout(now, rng, effects);

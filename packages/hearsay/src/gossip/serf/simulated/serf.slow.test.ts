@@ -5,6 +5,7 @@ import type { SerfUserEvent } from "../api/node-serf.ts";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 
 const local = { preset: "local" } as const;
+const NAMES = Array.from({ length: 16 }, (_, i) => `n${i}`);
 
 describe("events", () => {
   test("reach every node once, also those that were cut off", async () => {
@@ -156,6 +157,44 @@ describe("queries", () => {
       expect(cluster.wallMs() - startedAt).toBeLessThan(20_000);
     });
   });
+
+  test.each([false, true])(
+    "get every response though packets are lost, and run each handler once (acks: %s)",
+    async (acks) => {
+      const cluster = new VirtualCluster({ seed: 1 });
+      await cluster.run(async () => {
+        const nodes = await cluster.form(NAMES);
+        let handled = 0;
+        for (const node of nodes) {
+          node.serf.on("query", (query) => void query.respond(`${++handled}`));
+        }
+        cluster.links.setLoss(0.02);
+        for (const node of nodes) {
+          const query = node.serf.query("task", "", { acks });
+          expect(await query.all()).toHaveLength(nodes.length);
+          expect(query.acks).toHaveLength(acks ? nodes.length : 0);
+        }
+        expect(handled).toBe(nodes.length ** 2);
+      });
+    },
+  );
+
+  test.each([{}, { timeoutMs: 200 }])(
+    "of a member that has just joined get every response (%o)",
+    async (options) => {
+      const cluster = new VirtualCluster({ seed: 1 });
+      await cluster.run(async () => {
+        const nodes = await cluster.form(NAMES);
+        await cluster.sleep("10s");
+        const newcomer = await cluster.launch({ name: "newcomer", seeds: ["n0"] });
+        for (const node of [...nodes, newcomer]) {
+          node.serf.on("query", (query) => void query.respond("done"));
+        }
+        await newcomer.ready();
+        expect(await newcomer.serf.query("task", "", options).all()).toHaveLength(nodes.length + 1);
+      });
+    },
+  );
 
   test("no longer keep a caller that gives up", async () => {
     const cluster = new VirtualCluster({ seed: 6 });
