@@ -315,6 +315,19 @@ test("a node that goes on from a saved state says and does the same", () => {
   expect(give({ ...input, peer: 0 as PeerId }, restored)).toEqual([]);
 });
 
+test("the events of a state whose ring buffer has wrapped are delivered in Lamport order", () => {
+  const { signal, peer } = layer();
+  const events = [512, 513, undefined, 510, 511].map((ltime) => {
+    return ltime === undefined ? ltime : { ltime, events: [{ name: "e", payload: undefined }] };
+  });
+  const times = { ltime: 1, eventTime: 514, queryTime: 1, statusTimes: new Map(), left: [] };
+  const application = encodeState({ ...times, events });
+  const effects = signal({ type: "stateMerged", peer, joining: false, application });
+  expect(effects.filter(({ type }) => type === "notify")).toMatchObject(
+    [510, 511, 512, 513].map((ltime) => ({ event: { ltime } })),
+  );
+});
+
 test("events that follow each other closely go together", () => {
   const { hear, wait, serf } = layer();
   const event = (ltime: number) => {

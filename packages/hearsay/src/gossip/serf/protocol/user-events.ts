@@ -158,12 +158,14 @@ export class UserEvents {
     });
   }
 
-  /** Handles the events of another member's state. */
+  /**
+   * Handles the events of another member's state in Lamport order. Serf sends its ring buffer as it
+   * is stored, so the newest events can come first.
+   */
   merge(slots: readonly (EventSlot | undefined)[], now: Instant, effects: Effects): void {
-    for (const slot of slots) {
-      if (slot === undefined) continue;
-      const { ltime } = slot;
-      for (const event of slot.events) {
+    const filled = slots.filter((slot) => slot !== undefined);
+    for (const { ltime, events } of filled.toSorted((a, b) => a.ltime - b.ltime)) {
+      for (const event of events) {
         this.handleMulticast({ type: "userEvent", ltime, ...event, coalesce: false }, now, effects);
       }
     }
