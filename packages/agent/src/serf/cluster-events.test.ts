@@ -5,9 +5,9 @@ import { ClusterEvents } from "./cluster-events.ts";
 /** What Serf's agent tells of the same. */
 const reported: string[] = [];
 let happen: (
-  type: "join" | "leave" | "fail" | "update",
+  type: "join" | "alive" | "leave" | "fail" | "update",
   name: string,
-  more?: { reason?: string; role?: string },
+  more?: { reason?: string; role?: string; address?: string },
 ) => void;
 let send: (name: string, payload: string, options?: { ltime?: number; coalesce?: boolean }) => void;
 let events: ClusterEvents;
@@ -21,8 +21,9 @@ beforeEach(() => {
     return () => void listeners.delete(type);
   };
   const node = { on, members: () => [], serf: { on } } as unknown as HearsayNode;
-  happen = (type, name, { reason = "heardAlive", role = "web" } = {}) => {
-    const member = { name, tags: new Map([["role", role]]) };
+  happen = (type, name, { reason = "heardAlive", role = "web", address = "old" } = {}) => {
+    const state = { leave: "left", fail: "dead" }[type as string] ?? "alive";
+    const member = { name, address, state, tags: new Map([["role", role]]) };
     listeners.get(type)?.({ member, reason: { type: reason } });
   };
   send = (name, payload, { ltime = 1, coalesce = true } = {}) => {
@@ -43,7 +44,15 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
+/** Lets a member join, and forgets the event. */
+function known(name: string): void {
+  happen("join", name);
+  vi.advanceTimersByTime(1000);
+  reported.length = 0;
+}
+
 test("changes of members are told together, after a quiet second", () => {
+  known("c");
   happen("join", "a");
   vi.advanceTimersByTime(900);
   happen("join", "b");
@@ -63,6 +72,7 @@ test("nothing is held for more than three seconds", () => {
 });
 
 test("a member that is back within a second has never been away", () => {
+  known("b");
   happen("join", "a");
   vi.advanceTimersByTime(1000);
   happen("fail", "a");
@@ -94,6 +104,48 @@ test("a member that is back within a second with other tags is updated", () => {
     vi.advanceTimersByTime(1000);
   }
   expect(reported).toEqual(["member-join a", "member-update a"]);
+});
+
+test("a member that sets tags as it joins or returns has joined", () => {
+  for (let i = 0; i < 2; i++) {
+    happen("join", "a");
+    happen("update", "a", { role: "db" });
+    vi.advanceTimersByTime(1000);
+    happen("fail", "a");
+    vi.advanceTimersByTime(1000);
+  }
+  const life = ["member-join a", "member-failed a"];
+  expect(reported).toEqual([...life, ...life]);
+});
+
+test.each([[["leave", "join"]], [["update"]], [["alive"]]] as const)(
+  "a member that returns at another address by %j has joined",
+  (types) => {
+    known("a");
+    for (const type of types) happen(type, "a", { reason: "moved", address: "new" });
+    vi.advanceTimersByTime(1000);
+    expect(reported).toEqual(["member-join a"]);
+  },
+);
+
+test("a short absence after an update is no event, and neither is a refutation", () => {
+  known("a");
+  happen("update", "a", { role: "db" });
+  vi.advanceTimersByTime(1000);
+  happen("fail", "a", { role: "db" });
+  happen("join", "a", { role: "db" });
+  happen("alive", "b", { reason: "refuted" });
+  vi.advanceTimersByTime(1000);
+  expect(reported).toEqual(["member-update a"]);
+});
+
+test("a member that is reaped in the batch of its leave has left first", () => {
+  known("b");
+  happen("fail", "a");
+  vi.advanceTimersByTime(14_500);
+  happen("leave", "b");
+  vi.advanceTimersByTime(1500);
+  expect(reported).toEqual(["member-failed a", "member-leave b", "member-reap a,b"]);
 });
 
 test("of events that may be combined, the latest is told; others at once", () => {

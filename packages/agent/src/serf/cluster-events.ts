@@ -4,8 +4,9 @@
  *     member changes, coalescable user events ──▶ emitted after 1 s of quiet, or 3 s at most
  *     other user events, queries              ──▶ emitted at once
  *
- * Only the last change of each member is emitted, and no change is emitted if the member is back in
- * its last emitted state, with the same tags. Among user events with the same name, only the latest are emitted.
+ * Member events state the difference from what was last emitted about the member, so a later change
+ * in a batch never hides an earlier one. Among user events with the same name, only the latest are
+ * emitted.
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
@@ -85,14 +86,19 @@ export class ClusterEvents {
     const changes = this.#changes;
     this.#changes = new Map();
     const byKind = new Map<MemberKind, MemberView[]>();
+    const reaped: MemberView[] = [];
     for (const [name, change] of changes) {
-      const kind = kindToEmit(change, this.#lastEmitted.get(name));
-      if (kind === undefined) continue;
       const { member } = change;
-      if (kind === "member-reap") this.#lastEmitted.delete(name);
-      else this.#lastEmitted.set(name, change);
-      if (byKind.get(kind)?.push(member) === undefined) byKind.set(kind, [member]);
+      const kind = kindToEmit(change, this.#lastEmitted.get(name));
+      if (kind !== undefined) {
+        this.#lastEmitted.set(name, { kind, member });
+        if (byKind.get(kind)?.push(member) === undefined) byKind.set(kind, [member]);
+      }
+      if (change.kind !== "member-reap") continue;
+      this.#lastEmitted.delete(name);
+      reaped.push(member);
     }
+    if (reaped.length > 0) byKind.set("member-reap", reaped);
     for (const [kind, members] of byKind) this.#emit({ kind, members });
   }
 
@@ -109,12 +115,24 @@ export class ClusterEvents {
   }
 }
 
+/** Returns the event that takes a listener from `last` to the member's current state, if any. */
 function kindToEmit({ kind, member }: Change, last: Change | undefined): MemberKind | undefined {
-  if (kind !== last?.kind || kind === "member-update") return kind;
+  if (!isLive(kind)) {
+    // A member can be reaped before its leave or failure has been emitted.
+    const beforeReap = member.state === "left" ? "member-leave" : "member-failed";
+    const end = kind === "member-reap" ? beforeReap : kind;
+    return end === last?.kind ? undefined : end;
+  }
+  const isKnown = last !== undefined && isLive(last.kind) && last.member.address === member.address;
+  if (!isKnown) return "member-join";
   // A crash is known so soon that the failure and the next join often share a batch. The batch
   // must not hide the tags of the new process.
-  const hasNewTags = kind === "member-join" && !isDeepStrictEqual(member.tags, last.member.tags);
-  return hasNewTags ? "member-update" : undefined;
+  const isUpdated = kind === "member-update" || !isDeepStrictEqual(member.tags, last.member.tags);
+  return isUpdated ? "member-update" : undefined;
+}
+
+function isLive(kind: MemberKind): boolean {
+  return kind === "member-join" || kind === "member-update";
 }
 
 /**

@@ -2,6 +2,7 @@
  * Reports membership changes as the events of Serf's agent.
  *
  *     join, update, leave, fail    ──▶ member-join, member-update, member-leave, member-failed
+ *     a new address                ──▶ member-join
  *     removed from the member list ──▶ member-reap
  *
  * A restart is not reported, because in Serf `member-update` means that the member's tags have
@@ -16,6 +17,7 @@ const REAP_EVERY_MS = 15_000;
 
 const KINDS = {
   join: "member-join",
+  alive: "member-join",
   leave: "member-leave",
   fail: "member-failed",
   update: "member-update",
@@ -32,13 +34,15 @@ export function followMembers(
    * an idle agent.
    */
   let timer: NodeJS.Timeout | undefined;
-  const offs = (["join", "leave", "fail", "update"] as const).map((type) => {
+  const offs = (["join", "alive", "leave", "fail", "update"] as const).map((type) => {
     return node.on(type, ({ member, reason }) => {
-      if (reason.type === "restarted") return;
+      const hasMoved = reason.type === "moved";
+      // A suspect member that returns at another address may cause only the event `alive`.
+      if (reason.type === "restarted" || (type === "alive" && !hasMoved)) return;
       if (type === "leave" || type === "fail") gone.set(member.name, member);
       else gone.delete(member.name);
       if (gone.size > 0) timer ??= setInterval(reap, REAP_EVERY_MS).unref();
-      listener(KINDS[type], member);
+      listener(hasMoved ? "member-join" : KINDS[type], member);
     });
   });
   const reap = (): void => {
