@@ -165,18 +165,17 @@ const commands = {
 export const RPC_COMMANDS: ReadonlyMap<string, RpcCommand> = new Map(Object.entries(commands));
 
 /**
- * @returns the number of addresses that responded
+ * @returns the number of addresses that responded, including the agent's own, as in Serf
  * @throws RpcError if no address responded
  */
 async function joinAll(node: HearsayNode, given: readonly string[]): Promise<number> {
   const targets = [...new Set(given.map(seedAddress))];
-  // Serf counts its own address as joined, also if no other address responds.
-  const contacted = new Set(targets.filter((target) => target === node.address));
+  const contacted = new Set<string>();
   let trouble = "";
   for (let at = 0; at < targets.length; at += JOINED_AT_ONCE) {
     await nextTurn();
     try {
-      const result = await node.join(targets.slice(at, at + JOINED_AT_ONCE));
+      const result = await node.joinCountingSelf(targets.slice(at, at + JOINED_AT_ONCE));
       for (const address of result.contacted) contacted.add(address);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;

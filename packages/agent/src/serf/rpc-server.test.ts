@@ -136,6 +136,20 @@ test("a client that follows the log and does not read it loses its connection", 
   await isStillServed();
 });
 
+test.each(["127.0.0.1", "localhost"])(
+  "a join counts the agent's own address as %s, although another seed is dead",
+  async (host) => {
+    const gone = createNode({ name: "gone", bind: "127.0.0.1:0" });
+    await gone.start();
+    const Existing = [node.address.replace("127.0.0.1", host), gone.address];
+    await gone.stop();
+    const { send, next } = client();
+    send(...GREETING, { Command: "join", Seq: 3 }, { Existing });
+    const [, , ...answer] = [await next(), await next(), await next(), await next()];
+    expect(answer).toEqual([{ Seq: 3, Error: "" }, { Num: 1 }]);
+  },
+);
+
 test("what a client follows ends with it, even if it went before it was answered", async () => {
   const other = createNode({ name: "b", bind: "127.0.0.1:0" });
   await other.start();

@@ -236,25 +236,33 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_JOIN` if no member answered, `ERR_STATE`
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
-    return this.#life.calls.abortable(async () => {
-      const seedPorts = SeedPorts.of(this.#options, this.#ports, this.address);
-      const texts = typeof targets === "string" ? [targets] : targets;
-      const { addresses, unresolved } = await this.#life.calls.detached(() =>
-        resolveAll(texts, seedPorts ?? this.#ports.resolver),
-      );
-      const join = (some: readonly Address[]): Promise<JoinResult> =>
-        this.#life.joinAddresses(some);
-      const result = await (seedPorts?.join(addresses, join) ?? join(addresses));
-      const failed = [...unresolved, ...result.failed];
-      if (result.contacted.length > 0) return { contacted: result.contacted, failed };
-      // The protocol skips the node's own address, so nothing was tried and nothing failed.
-      if (addresses.length > 0 && failed.length === 0) return { contacted: [this.address], failed };
-      const reasons = failed.map(describeFailure).join("; ");
-      throw new HearsayError("ERR_JOIN", `no member answered (${reasons || "no address given"})`, {
-        expected: "an address of a running member",
-        received: texts,
-      });
-    }, options);
+    return this.#life.calls.abortable(() => this.#join(targets, false), options);
+  }
+
+  /** @internal Like `join`, but Serf's RPC always counts the node's own address as contacted. */
+  joinCountingSelf(targets: readonly string[]): Promise<JoinResult> {
+    return this.#life.calls.run(() => this.#join(targets, true));
+  }
+
+  async #join(targets: readonly string[] | string, countsSelf: boolean): Promise<JoinResult> {
+    const seedPorts = SeedPorts.of(this.#options, this.#ports, this.address);
+    const texts = typeof targets === "string" ? [targets] : targets;
+    const { addresses, unresolved } = await this.#life.calls.detached(() =>
+      resolveAll(texts, seedPorts ?? this.#ports.resolver),
+    );
+    const join = (some: readonly Address[]): Promise<JoinResult> => this.#life.joinAddresses(some);
+    const result = await (seedPorts?.join(addresses, join) ?? join(addresses));
+    const failed = [...unresolved, ...result.failed];
+    const contacted = new Set(result.contacted);
+    if (countsSelf && addresses.includes(this.address)) contacted.add(this.address);
+    if (contacted.size > 0) return { contacted: [...contacted], failed };
+    // The protocol skips the node's own address, so nothing was tried and nothing failed.
+    if (addresses.length > 0 && failed.length === 0) return { contacted: [this.address], failed };
+    const reasons = failed.map(describeFailure).join("; ");
+    throw new HearsayError("ERR_JOIN", `no member answered (${reasons || "no address given"})`, {
+      expected: "an address of a running member",
+      received: texts,
+    });
   }
 
   /**
