@@ -26,6 +26,8 @@ const KEY = "MDEyMzQ1Njc4OWFiY2RlZg==";
 interface Row {
   /** `DIR` stands for a folder of the agent. */
   readonly flags: string;
+  /** Whether our agent also gets `--serf`. */
+  readonly hasSwitch?: true;
   /** What is asked of the running agent, if not `serf members`. */
   readonly ask?: string;
   readonly signal?: NodeJS.Signals;
@@ -38,6 +40,7 @@ const TABLE: readonly Row[] = [
   { flags: "-node n -tag a=b=c", signal: "SIGINT" },
   { flags: "--node=n --bind=127.0.0.1 --tag=a=b --log-level=WARN" },
   { flags: "-node=n -bind=127.0.0.1:8000 -advertise=127.0.0.9" },
+  { flags: "--bind 0.0.0.0:7946 --join 127.0.0.1 --tag a=b", hasSwitch: true },
   { flags: "-node=n -bind=[::1]" },
   { flags: "-node=n -iface=lo -role=db" },
   { flags: "-node=n -bind=localhost -advertise=localhost:7946 -role=web -tag role=db" },
@@ -85,6 +88,7 @@ describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", (
     const own = mkdtempSync(join(folder, "agent-"));
     if (row.config !== undefined) writeFileSync(join(own, "a.json"), JSON.stringify(row.config));
     const flags = row.flags.replaceAll("DIR", own).split(" ");
+    if (at === 1 && row.hasSwitch) flags.push("--serf");
     const child = new TestProcess([...PROGRAMS[at]!, "agent", ...flags], {
       within: network.within(at),
     });

@@ -28,7 +28,7 @@ export function checkOpenPorts(settings: AgentSettings, protection: Protection):
   const { isSerfs } = protection;
   const hasKey = protection.hasKey || getsLocalSecret(settings);
   const problems = hasKey ? ofClientPorts(settings, protection) : ofGossip(settings, protection);
-  if (problems.length > 0 && !isSerfs) throw new UsageError(`${problems.join(". ")} (ERR_KEY)`);
+  if (problems.length > 0 && !isSerfs) throw refusal(problems);
   return [...problems.map((problem) => `${problem} (ERR_KEY)`), ...notices(settings, protection)];
 }
 
@@ -43,6 +43,11 @@ function ofGossip({ bind, secret }: AgentSettings, { isSerfs }: Protection): str
   return [
     `gossip on ${formatHostPort(bind)} has no secret, so anyone on the network could join and read the cluster's data; give all members the same output of hearsay keygen ${key}, or add --secret false on a network that you trust, or --bind 127.0.0.1:${bind.port} for this machine alone`,
   ];
+}
+
+function refusal(problems: readonly string[]): UsageError {
+  const advice = "If this command line was written for serf agent, add --serf";
+  return new UsageError(`${[...problems, advice].join(". ")} (ERR_KEY)`);
 }
 
 function ofClientPorts(settings: AgentSettings, { hasToken, isSerfs }: Protection): string[] {

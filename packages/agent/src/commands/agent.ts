@@ -16,10 +16,15 @@ export const addAgent: AddCommand = (program, context) => {
       "--check",
       "validate the configuration without starting, and list the ports and the differences from Serf",
     )
+    .option(
+      "--serf",
+      "read flags with two dashes as those of serf agent, and use Serf's defaults; flags that Serf lacks keep their meaning",
+    )
     .addHelpText("after", EXIT_HELP);
   addOptions(command, AGENT_OPTIONS).action(async (flags: Flags) => {
     const { serfFlags, terminal } = context;
-    const all = serfFlags.length > 0 ? { ...flags, serfFlags } : flags;
+    const isSerfs = flags["serf"] === true || serfFlags.length > 0;
+    const all = isSerfs ? { ...flags, serfFlags } : flags;
     const run =
       flags["check"] === true
         ? (await import("../agent/check.ts")).checkAgent

@@ -289,7 +289,7 @@ function unmetRequirementOf(
   if (rpcAddr !== undefined && !isLoopback(rpcAddr.host) && !hasKey) {
     return {
       key: "rpcAddr",
-      rule: "a loopback address such as 127.0.0.1:7373, or a key from --rpc-auth",
+      rule: "a loopback address such as 127.0.0.1:7373, or a key from --rpc-auth, or --serf for a command line of serf agent",
     };
   }
   if (rpcAuth !== undefined && rpcAddr === undefined) {

@@ -116,6 +116,13 @@ it("takes Serf's flags with two dashes where ours have other names", () => {
   });
 });
 
+it("takes all of Serf's flags with two dashes after --serf, wherever that stands", () => {
+  const line = "agent --bind 10.0.0.1 --http 127.0.0.1:0 --tag=a=b --serf --replay=0";
+  const { ours, serf } = takeSerfFlags(line.split(" "));
+  expect(ours).toEqual(["agent", "--http", "127.0.0.1:0", "--serf"]);
+  expect(serf).toEqual(["bind=10.0.0.1", "tag=a=b", "replay=0"]);
+});
+
 it.each([
   ["-node", /^-node: expected a value/u],
   ["-retry-max=some", /^-retry-max: expected a whole number, got "some"/u],

@@ -6,6 +6,9 @@
  *                   └─ one dash: Serf's flag           └─ two dashes: hearsay's flag,
  *                                                         or Serf's if hearsay has no such flag
  *
+ * Go also accepts two dashes. With the switch `--serf`, every flag that Serf has is therefore
+ * Serf's, and the agent behaves like Serf's even without such a flag.
+ *
  * Each flag corresponds to a field of Serf's configuration files, which serf-config.ts then
  * translates.
  * @see https://github.com/hashicorp/serf, cmd/serf/command/agent/command.go
@@ -53,7 +56,8 @@ const FLAGS: Readonly<Record<string, readonly [field: string, kind: Kind]>> = {
 };
 
 /**
- * The names of hearsay's own flags. If both agents have a flag, two dashes select hearsay's flag.
+ * The names of hearsay's own flags. If both agents have a flag, two dashes select hearsay's flag,
+ * unless the command line has `--serf`.
  */
 const OURS: ReadonlySet<string> = new Set(
   AGENT_OPTIONS.map(({ flags }) => (flags.split(" ")[0] as string).slice(2)),
@@ -81,12 +85,13 @@ export function takeSerfFlags(line: readonly string[]): {
   readonly serf: readonly string[];
 } {
   const [ours, serf]: [string[], string[]] = [[], []];
+  const hasSwitch = line.includes("--serf") || line.includes("-serf");
   for (let i = 0; i < line.length; i++) {
     const word = line[i] as string;
     const [, dashes, flag = "", value] = /^(--?)([a-z][a-z\d-]+)(=.*)?$/su.exec(word) ?? [];
-    const isSerfs = Object.hasOwn(FLAGS, flag) && (dashes === "-" || !OURS.has(flag));
+    const isSerfs = Object.hasOwn(FLAGS, flag) && (hasSwitch || dashes === "-" || !OURS.has(flag));
     const kind = isSerfs ? FLAGS[flag]?.[1] : undefined;
-    if (word === "-help" || word === "-check") ours.push(`-${word}`);
+    if (["-help", "-check", "-serf"].includes(word)) ours.push(`-${word}`);
     else if (kind === undefined) ours.push(word);
     else if (value !== undefined) serf.push(`${flag}${value}`);
     else if (kind === "switch") serf.push(`${flag}=true`);
