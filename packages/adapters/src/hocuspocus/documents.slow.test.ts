@@ -255,22 +255,37 @@ test("many documents share one ring, and all are stored", async () => {
   });
 }, 600_000);
 
-test("no hook sees the filter of a stateless broadcast, and sendStateless stays private", async () => {
+test("a filtered broadcast stays on its instance, and sendStateless stays private", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   await withEditors(async ({ editors: [a, b], cluster }) => {
     const [here, there] = [await a.open(), await b.open()];
-    const remote = { send() {}, sendStateless: vi.fn<(payload: string) => void>() };
-    there.addConnection(remote as never);
+    const connect = (document: typeof here, role: string) => {
+      const seen: string[] = [];
+      const send = (bytes: Uint8Array): void =>
+        void seen.push(
+          ...(Buffer.from(bytes)
+            .toString()
+            .match(/to \w+/gu) ?? []),
+        );
+      const socket = { send, readyState: 1 } as never;
+      return { seen, connection: new Connection(socket, {} as never, document, role, { role }) };
+    };
+    const clients = [connect(here, "admin"), connect(here, "guest"), connect(there, "guest")];
     const hook = vi.fn<(payload: object) => Promise<void>>();
     a.server.configuration.extensions.push({ beforeBroadcastStateless: hook });
-    const socket = { send() {}, readyState: 1 };
-    const local = new Connection(socket as never, {} as never, here, "socket", {});
-    local.sendStateless("private");
-    here.broadcastStateless("filtered", () => false);
+    clients[1]?.connection.sendStateless("to one");
+    for (const text of ["to admins", "to admins"])
+      here.broadcastStateless(text, ({ context }) => context.role === "admin");
+    here.broadcastStateless("to all");
     await cluster.sleep("1s");
-    // If Hocuspocus adds the filter to this payload, the extension must stop relaying such messages.
-    const payloads = hook.mock.calls.map(([payload]) => Object.keys(payload));
-    expect(payloads).toEqual([["document", "documentName", "payload"]]);
-    expect(remote.sendStateless.mock.calls).toEqual([["filtered"]]);
+    for (const document of [here, there]) document.flush();
+    expect(clients.map(({ seen }) => seen)).toEqual([
+      ["to admins", "to admins", "to all"],
+      ["to one", "to all"],
+      ["to all"],
+    ]);
+    expect(hook).toHaveBeenCalledTimes(3);
+    expect(warn.mock.calls).toMatchObject([[{ code: "ERR_OPTION", option: "filter" }]]);
   });
 });
 
