@@ -27,3 +27,25 @@ test("an old node reads today's record, waits for its holder, and continues its 
   expect(read().coordinator).toBe("old");
   expect(read().ceiling).toBeGreaterThan(before.ceiling);
 });
+
+test("a key without ttlMs stays lasting while an old node leads the ring", async () => {
+  const { cluster } = fleetOf(1);
+  const open = async (name: string) => {
+    const ring = (await cluster.launch({ name, discovery: "auto" })).ring("cron");
+    await ring.once(`start of ${name}`);
+    return ring;
+  };
+  await cluster.run(
+    async () => {
+      const [old, first] = [await open("old"), await open("new1")];
+      expect([await first.once("report"), await old.once("report")]).toEqual([true, false]);
+      expect(await old.once("reused", { ttlMs: 300_000 })).toBe(true);
+      const second = await open("new2");
+      await cluster.node("old").close();
+      await cluster.sleep("16m");
+      await second.once("lets the ring forget");
+      expect([await second.once("report"), await second.once("reused")]).toEqual([false, true]);
+    },
+    { within: "1h" },
+  );
+});

@@ -11,7 +11,7 @@ import type { Call } from "../run/history.ts";
 import type { MakeWorkload } from "../run/workload.ts";
 
 const TICK_MS = 3000;
-/** A key lasts 15 minutes by default. */
+/** Even a full ring keeps a key for 15 minutes. */
 const REMEMBERED_MS = 600_000;
 
 export const ticks: MakeWorkload = (history, given) => {

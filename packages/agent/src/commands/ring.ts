@@ -42,7 +42,7 @@ export const addRing: AddCommand = (program, context) => {
   addOptions(once, ringOptions("the policy of the open ring, or else majority"))
     .option(
       "--ttl-ms <ms>",
-      "the key expires after three times this duration (default: 300000, but a database keeps the key for three days)",
+      "the key expires after three times this duration (default: 300000, but the key then lasts three days)",
     )
     .option("--timeout <seconds>", "how long to wait while the ring is unavailable (default: 10)")
     .option("--json", "print JSON")

@@ -182,7 +182,7 @@ function onceRoute(rings: HeldRings): Route {
       policy: RING_QUERY.policy,
       tags: RING_QUERY.tags,
       ttlMs: msParameter(
-        "the key expires after three times this duration, which is at least 1000 (default: 300000, but a database keeps the key for three days)",
+        "the key expires after three times this duration, which is at least 1000 (default: 300000, but the key then lasts three days)",
       ),
       timeoutMs: msParameter(
         `how long to wait while the ring is unavailable (default: ${ONCE_TIMEOUT_MS})`,

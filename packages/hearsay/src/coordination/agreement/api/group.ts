@@ -145,8 +145,8 @@ export class Group {
     if (state === undefined) return [];
     const wallMs = state.wallOrigin + this.#groups.clock.now();
     let used = 0;
-    // Expired ticks are not counted. An idle ring keeps them, but removes them as soon as it needs
-    // the capacity.
+    // Ticks whose protection has ended are not counted, because the ring removes them as soon as it
+    // needs the capacity.
     for (const grant of state.replicated?.grants.values() ?? []) {
       const { grantedAtMs = wallMs, ttlMs } = grant;
       if (!grant.isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;

@@ -8,7 +8,7 @@
  * @see docs/protocols/rings.md#ticks-as-rows
  * @module
  */
-import { TICK_MEMORY_FACTOR } from "../protocol/index.ts";
+import { LASTING_TICK_MS, TICK_MEMORY_FACTOR } from "../protocol/index.ts";
 import { isRowRecorded, tickRouteOf } from "../protocol/index.ts";
 import type { TickRoute } from "../protocol/index.ts";
 import { describeThrown, HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
@@ -19,7 +19,7 @@ import type { Groups } from "./groups.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { TickTurns } from "./tick-turns.ts";
-import { isTaken, tickKey } from "./tick.ts";
+import { claimTtlMs, isTaken, tickKey } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 import { claimInRing } from "./ticks.ts";
 import { detached } from "../../../runtime/host/clock.ts";
@@ -127,7 +127,7 @@ export class RowTicks {
   }
 
   async #decide(call: Call): Promise<boolean> {
-    const { group, name, ttlMs, keepMs = TICK_MEMORY_FACTOR * ttlMs, controller } = call;
+    const { group, name, ttlMs, isLasting, controller } = call;
     const { host } = this.#groups;
     const { signal } = controller;
     this.#review(call);
@@ -142,6 +142,7 @@ export class RowTicks {
       const options = { signal, granted, lookbackMs: ttlMs };
       if (!(await claimInRing(group, call, this.#groups, options))) return false;
     }
+    const keepMs = isLasting === true ? LASTING_TICK_MS : TICK_MEMORY_FACTOR * ttlMs;
     const claim = { ring: group.name, key: name, claimant, keepMs };
     const isMine = await this.#retry(call, async (options) => {
       const { mayOwn } = call;
@@ -183,10 +184,12 @@ export class RowTicks {
   /**
    * Marks a tick as taken in the ring, without waiting for the result. The other members then need
    * not query the database, and a node without the database that joins later does not run the tick
-   * again.
+   * again. The row remembers a lasting tick, so the ring and its record need not.
    */
-  #tellRing({ group, name, ttlMs }: Call): void {
+  #tellRing(call: Call): void {
+    const { group, name } = call;
     if (!group.mayAct || group.isFull) return;
+    const ttlMs = claimTtlMs({ ...call, isLasting: false });
     group.claim({ key: tickKey(name), ttlMs, isOptional: true, granted: noop, ended: noop });
   }
 

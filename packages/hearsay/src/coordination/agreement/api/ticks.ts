@@ -18,7 +18,7 @@ import type { AbortOptions, OptionTable, Waiter } from "../../../core/kernel/ind
 import type { Group, ClaimHandle } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import { TickTurns } from "./tick-turns.ts";
-import { isTaken, tickKey } from "./tick.ts";
+import { claimTtlMs, isTaken, tickKey } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
 import type { Resolved } from "../../../runtime/options/option-helpers.ts";
@@ -28,14 +28,11 @@ export interface OnceOptions extends AbortOptions {
   /**
    * The maximum wait for a decision, in milliseconds. It is also the maximum time between the calls
    * of two members for one tick, including the difference between their clocks. Members remember
-   * the key for three times as long. Without this option, a database keeps the key for three days.
+   * the key for three times as long. Without this option, they remember the key for three days.
    * @default 300000
    */
   readonly ttlMs?: number;
 }
-
-/** The same as with the longest `ttlMs`. Unlike a ring's memory, a table has no limit. */
-export const DEFAULT_ROW_KEEP_MS: number = 3 * DAY_MS;
 
 export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOptionTable<
   Resolved<OnceOptions, "ttlMs">
@@ -91,7 +88,7 @@ function claimNow(
       try {
         handle = group.claim({
           key: tickKey(name),
-          ttlMs,
+          ttlMs: claimTtlMs(tick),
           askedAt,
           lookbackMs,
           granted: () => (granted?.(), resolve(true)),

@@ -41,7 +41,7 @@ export { describePolicy, isReachable, listed } from "./grants/halt.ts";
 export type { Halt } from "./grants/halt.ts";
 export { hasWork } from "./grants/own-claims.ts";
 export { needsNoStandby } from "./consensus/standby-voters.ts";
-export { TICK_MEMORY_FACTOR } from "./grants/tick-memory.ts";
+export { LASTING_TICK_MS, LASTING_TTL_MS, TICK_MEMORY_FACTOR } from "./grants/tick-retention.ts";
 export { isRowRecorded, tickRouteOf } from "./arbiter/tick-rows.ts";
 export type { TickRoute } from "./arbiter/tick-rows.ts";
 export { READ_HEARTBEATS, timingOf } from "./timing.ts";

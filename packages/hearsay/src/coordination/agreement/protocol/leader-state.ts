@@ -107,8 +107,10 @@ export interface HeartbeatState {
 
 /** Owner: `grants/grant-index.ts`. */
 export interface GrantIndex {
-  /** The time when each tick may be forgotten, indexed by the tick's key. */
+  /** The time when each tick expires, indexed by the tick's key. */
   readonly ticksEndAt: Deadlines<string>;
+  /** The earlier time from which a full ring may forget each lasting tick. */
+  readonly ticksExpendableAt: Deadlines<string>;
   /** The keys of the granted jobs, and of the granted ticks that are not taken yet. */
   readonly openGrants: Set<string>;
   /** The keys of the granted locks. */

@@ -20,14 +20,14 @@ export const MAX_CLAIMS = 4096;
  */
 export const MAX_GRANTS = 65_536;
 /**
- * The number of remembered ticks and held locks at which a ring refuses new ticks with
- * `ERR_QUEUE_FULL`. The rest of `MAX_GRANTS` is reserved for jobs and locks.
+ * The number of remembered ticks and held locks at which a ring forgets expendable ticks, or else
+ * refuses new ticks with `ERR_QUEUE_FULL`. The rest of `MAX_GRANTS` is reserved for jobs and locks.
  */
 export const MAX_TICKS = 64_000;
 /**
  * The maximum size of the tick keys in an arbiter's record, in bytes, which is half the size that
- * an arbiter stores. Beyond the limit, the record lists only the newest ticks, and a cluster that
- * takes over the record skips its waiting calls.
+ * an arbiter stores. Beyond the limit, the record lists only the newest ticks, and if it lacks a
+ * protected tick, a cluster that takes over the record skips its waiting calls.
  */
 export const MAX_RECORDED_TICK_BYTES: number = 32 << 10;
 /**

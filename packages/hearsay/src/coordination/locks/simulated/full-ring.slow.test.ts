@@ -29,3 +29,22 @@ test("a full ring refuses new ticks until old ticks expire, also across election
     expect(await second.once("new", TTL)).toBe(true);
   });
 });
+
+test("a full ring forgets its oldest keys without ttlMs, but none within 15 minutes", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const node = await cluster.launch({ name: "a", discovery: "auto" });
+  const ring = node.ring("hooks", { policy: "all" });
+  await cluster.run(
+    async () => {
+      for (let from = 0; from < MAX_TICKS; from += BATCH)
+        await Promise.all(Array.from({ length: BATCH }, (_, i) => ring.once(`${from + i}`)));
+      await cluster.sleep("14m");
+      await expect(ring.once("new")).rejects.toMatchObject(FULL);
+      await cluster.sleep("2m");
+      const results = [];
+      for (const key of ["0", "new", "1", "0", "new"]) results.push(await ring.once(key));
+      expect(results).toEqual([false, true, false, true, false]);
+    },
+    { within: "1h" },
+  );
+});

@@ -34,7 +34,7 @@ import { bufferOf } from "../../../runtime/options/option-helpers.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Group } from "../../agreement/api/group.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
-import { claimInRing, DEFAULT_ROW_KEEP_MS, ONCE_OPTIONS } from "../../agreement/api/ticks.ts";
+import { claimInRing, ONCE_OPTIONS } from "../../agreement/api/ticks.ts";
 import type { OnceOptions } from "../../agreement/api/ticks.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { HaltWatch } from "./halt-watch.ts";
@@ -188,8 +188,8 @@ export class Ring {
    * Resolves with `true` for at most one of all calls with this key in the cluster, and with
    * `false` for the other calls. Use it for scheduled tasks, with a key such as
    * `"report:2026-12-24T03:00"`. The key expires after three times `ttlMs`, and can then give
-   * `true` again. By default, it lasts three days in a database, and otherwise 15 minutes. The call
-   * waits while the policy does not let this node work.
+   * `true` again. Without `ttlMs`, it lasts three days, but a full ring forgets its oldest keys
+   * after 15 minutes. The call waits while the policy does not let this node work.
    *
    * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
    * `trouble` with `ERR_TICK_SKIPPED`. With the node option `database` and no `policy`, a tick is a
@@ -203,8 +203,8 @@ export class Ring {
       const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
       const { group } = this;
       const { groups, clock, rowTicks } = this.#rings;
-      const keepMs = options?.ttlMs === undefined ? DEFAULT_ROW_KEEP_MS : undefined;
-      const tick = { name: key, ttlMs, keepMs, askedAt: clock.now() };
+      const isLasting = options?.ttlMs === undefined;
+      const tick = { name: key, ttlMs, isLasting, askedAt: clock.now() };
       if (this.options.claimsRows && rowTicks) return rowTicks.once(group, tick, { signal });
       return claimInRing(group, tick, groups, { signal, headStartMs: group.headStartMs(key) });
     }, options);

@@ -10,9 +10,10 @@ import { DAY_MS, later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { toAsciiJson } from "./arbiter-calls.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_RECORDED_TICK_BYTES } from "../limits.ts";
+import type { Grant } from "../replicated-state.ts";
 import type { LeaderRecord, RecordedTicks, RingStep } from "../ring-state.ts";
-import { keepTicks, limitMemory, memoryMsOf, takenTick } from "../grants/tick-memory.ts";
-import { TICK_MEMORY_FACTOR, ticksOf } from "../grants/tick-memory.ts";
+import { keepTicks, limitMemory, memoryMsOf, takenTick, ticksOf } from "../grants/tick-memory.ts";
+import { isExpendable, retentionMs } from "../grants/tick-retention.ts";
 
 const PREFIX = "tick:";
 /**
@@ -23,7 +24,7 @@ const ENTRY_BYTES = 16;
 
 /**
  * Returns the newest ticks of the replicated state that fit into a record with the given number of
- * voters.
+ * voters. Expendable ticks come last, and a record without them still covers the waiting calls.
  */
 export function recordTicks(step: RingStep, voters: number): RecordedTicks {
   const { ring, now } = step;
@@ -32,10 +33,14 @@ export function recordTicks(step: RingStep, voters: number): RecordedTicks {
   const wallMs = Math.floor(ring.wallOrigin + now);
   const ticks: Record<string, string[]> = {};
   let capacity = MAX_RECORDED_TICK_BYTES - voters * ENTRY_BYTES;
-  for (const { key, ttlMs } of all.toReversed()) {
+  const needed: Grant[] = [];
+  const expendable: Grant[] = [];
+  for (const tick of all.toReversed()) (isExpendable(step, tick) ? expendable : needed).push(tick);
+  for (const [i, { key, ttlMs }] of needed.concat(expendable).entries()) {
     const name = key.slice(PREFIX.length);
     capacity -= toAsciiJson(name).length + (ttlMs in ticks ? 1 : ENTRY_BYTES);
-    if (capacity < 0) return { wallMs, ticks };
+    if (capacity < 0 && i < needed.length) return { wallMs, ticks };
+    if (capacity < 0) break;
     (ticks[ttlMs] ??= []).push(name);
   }
   return { memoryMs: memoryMsOf(step), wallMs, ticks };
@@ -56,7 +61,7 @@ export function inheritRecord(
   const ageMs = typeof wallMs === "number" ? ring.wallOrigin + now - wallMs : 0;
   for (const [ttl, names] of Object.entries(ticks ?? {})) {
     const ttlMs = Number(ttl);
-    if (!isDuration(ttlMs) || ttlMs > DAY_MS || ageMs > TICK_MEMORY_FACTOR * ttlMs) continue;
+    if (!isDuration(ttlMs) || ttlMs > DAY_MS || ageMs > retentionMs({ ttlMs })) continue;
     const oldestFirst = Array.isArray(names) ? names.filter(isName).toReversed() : [];
     keepTicks(
       step,

@@ -13,7 +13,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { readLeaderRecord } from "./arbiter-calls.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { LeaderRecord, RingState, RingStep } from "../ring-state.ts";
-import { TICK_MEMORY_FACTOR } from "../grants/tick-memory.ts";
+import { TICK_MEMORY_FACTOR } from "../grants/tick-retention.ts";
 
 /**
  * How a tick is claimed. `unknown` means that the ring has no record or has ended, so an election

@@ -6,17 +6,16 @@
  */
 import { later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { MAX_GRANTS } from "../limits.ts";
 import type { Grant } from "../replicated-state.ts";
 import type { RingState } from "../ring-state.ts";
 import type { TickTransfer } from "../wire.ts";
-import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+import { retentionMs, trimTicks } from "./tick-retention.ts";
 
 /** The number of members that get a leaving node's ticks, because one of them may be leaving too. */
 const KEEPERS = 2;
 
 interface Kept {
-  readonly ticks: readonly Grant[];
+  ticks: readonly Grant[];
   /** The time when the last of the ticks expires. */
   readonly endsAt: Instant;
   /** The member that has sent the ticks, and the members that have received them from this node. */
@@ -41,8 +40,8 @@ export class KeptTicks {
   /** Keeps the unexpired ticks of a ring that this node has left. */
   keepOwn({ name: ring, ticks, wallOrigin }: RingState, now: Instant): void {
     const wallMs = wallOrigin + now;
-    const remainingMs = ({ grantedAtMs = wallMs, ttlMs }: Grant): number =>
-      Math.ceil(grantedAtMs + TICK_MEMORY_FACTOR * ttlMs - wallMs);
+    const remainingMs = (tick: Grant): number =>
+      Math.ceil((tick.grantedAtMs ?? wallMs) + retentionMs(tick) - wallMs);
     const unexpired = ticks.filter((tick) => remainingMs(tick) > 0);
     const forMs = unexpired.reduce((max, tick) => Math.max(max, remainingMs(tick)), 0);
     if (forMs > 0) this.keep({ type: "ticks", ring, ticks: unexpired, forMs }, undefined, now);
@@ -59,9 +58,8 @@ export class KeptTicks {
       return;
     }
     const endsAt = Math.max(before?.endsAt ?? now, later(now, forMs)) as Instant;
-    const merged = [...all.values()].slice(-MAX_GRANTS);
     this.rings.delete(ring);
-    this.rings.set(ring, { ticks: merged, endsAt, keepers, isTransferred: false });
+    this.rings.set(ring, { ticks: [...all.values()], endsAt, keepers, isTransferred: false });
     this.#evict(now);
   }
 
@@ -87,12 +85,16 @@ export class KeptTicks {
     return transfers;
   }
 
-  /** Drops expired ticks, and then the oldest rings until `MAX_GRANTS` ticks remain. */
+  /** Drops expired ticks, and limits the ticks of all rings together to `MAX_GRANTS`. */
   #evict(now: Instant): void {
-    let count = 0;
-    for (const [ring, { ticks, endsAt }] of [...this.rings].toReversed()) {
-      if (now < endsAt) count += ticks.length;
-      if (now >= endsAt || count > MAX_GRANTS) this.rings.delete(ring);
+    for (const [ring, { endsAt }] of this.rings) if (now >= endsAt) this.rings.delete(ring);
+    const all = [...this.rings.values()].flatMap(({ ticks }) => ticks);
+    const trimmed = trimTicks(all);
+    if (trimmed.length === all.length) return;
+    const remaining = new Set(trimmed);
+    for (const [ring, kept] of this.rings) {
+      kept.ticks = kept.ticks.filter((tick) => remaining.has(tick));
+      if (kept.ticks.length === 0) this.rings.delete(ring);
     }
   }
 }

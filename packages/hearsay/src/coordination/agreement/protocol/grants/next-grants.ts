@@ -31,7 +31,8 @@ import { lowestToken } from "./token-clock.ts";
 import { sendRefusal } from "./try-claims.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
 import { markAllLocksDue, markLockDue, takeDueLocks } from "./due-locks.ts";
-import { takeExpiredTick } from "./grant-index.ts";
+import { roomAt, takeOldTicks } from "./grant-index.ts";
+import { isExpendable, trimTicks } from "./tick-retention.ts";
 import type { RingRegistration } from "../wire.ts";
 
 interface Claimant {
@@ -49,7 +50,7 @@ export interface GrantChanges {
 export function inheritRegistration(lead: LeaderState, registration: RingRegistration): void {
   const state = lead as Owning<GrantConstraints>;
   (lead as Owning<GrantConstraints>).floor = Math.max(lead.floor, registration.floor);
-  state.offeredTicks = lead.offeredTicks.concat(registration.ticks).slice(-MAX_GRANTS);
+  state.offeredTicks = trimTicks(lead.offeredTicks.concat(registration.ticks));
   state.strangersFloor = Math.max(lead.strangersFloor, registration.strangersFloor);
   markAllLocksDue(lead);
 }
@@ -81,8 +82,8 @@ export function nextGrants(
     const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
     if (kept !== grant) next.changes.set(key, kept);
   }
-  let size = replicated.grants.size + addOfferedTicks(lead, replicated, next);
-  let lacksCapacity = false;
+  let size = replicated.grants.size + addOfferedTicks(step, lead, replicated, next);
+  let lacking = lead.offeredTicks.length;
   for (const [key, queue] of queues) {
     const before = replicated.grants.get(key);
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
@@ -98,8 +99,8 @@ export function nextGrants(
       continue;
     }
     if (before === undefined && size >= (isTick ? MAX_TICKS : MAX_GRANTS)) {
-      lacksCapacity = true;
-      if (step.now < lead.ticksEndAt.next) refuseOrDefer(step, lead, queue);
+      lacking++;
+      if (step.now < roomAt(lead)) refuseOrDefer(step, lead, queue);
       continue;
     }
     const token = nextToken(step, next.lastToken);
@@ -113,41 +114,45 @@ export function nextGrants(
     markLockDue(lead, key);
   }
   // Expired ticks alone do not justify a publication, so that an idle ring publishes nothing.
-  if (next.changes.size > 0 || lacksCapacity) forgetExpiredTicks(step, lead, next);
+  if (next.changes.size + lacking === 0) return next;
+  const excess = lacking === 0 ? 0 : size + lacking - MAX_TICKS;
+  for (const key of takeOldTicks(lead, step.now, excess)) next.changes.set(key, undefined);
   return next;
 }
 
 /**
  * Adds the ticks that followers have brought from other replicated states, and returns their
- * number. Ticks that do not fit stay in `offeredTicks`, so they get any freed capacity before new
- * claims do.
+ * number. Protected ticks that do not fit stay in `offeredTicks`, so they get any freed capacity
+ * before new claims do.
  */
 function addOfferedTicks(
+  step: RingStep,
   lead: LeaderState,
   { grants }: ReplicatedState,
   next: GrantChanges,
 ): number {
-  let [added, visited] = [0, 0];
+  if (lead.offeredTicks.length === 0) return 0;
+  let added = 0;
+  const waiting = new Map<string, Grant>();
   for (const tick of lead.offeredTicks) {
-    if (grants.size + added >= MAX_TICKS) break;
-    visited++;
     if (grants.has(tick.key) || next.changes.has(tick.key)) continue;
-    next.changes.set(tick.key, tick);
-    added++;
+    if (grants.size + added < MAX_TICKS) {
+      next.changes.set(tick.key, tick);
+      added++;
+    } else if (!isExpendable(step, tick)) waiting.set(tick.key, tick);
   }
-  if (visited > 0)
-    (lead as Owning<GrantConstraints>).offeredTicks = lead.offeredTicks.slice(visited);
+  (lead as Owning<GrantConstraints>).offeredTicks = [...waiting.values()];
   return added;
 }
 
 /**
- * Refuses ticks and defers other claims while the replicated state is full. Forgetting a tick early
- * to free capacity could let the tick run twice.
+ * Refuses ticks and defers other claims while the replicated state is full of protected ticks.
+ * Forgetting such a tick could let a waiting call run it again.
  */
 function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
   for (const { follower, claim } of queue) {
     if (claim.ttlMs > 0) sendRefusal(step, follower, claim);
-    else reviewBy(lead, lead.ticksEndAt.next);
+    else reviewBy(lead, roomAt(lead));
   }
 }
 
@@ -307,8 +312,4 @@ function nextToken(step: RingStep, last: number): number | undefined {
   const { rule, arbitration } = step.ring;
   if (rule !== "arbiter") return Math.max(last + 1, lowestToken(step));
   return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
-}
-
-function forgetExpiredTicks({ now }: RingStep, lead: LeaderState, next: GrantChanges): void {
-  for (let key; (key = takeExpiredTick(lead, now)) !== undefined;) next.changes.set(key, undefined);
 }

@@ -15,17 +15,12 @@
 import { DAY_MS, later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Grant, ReplicatedState } from "../replicated-state.ts";
-import { MAX_GRANTS } from "../limits.ts";
+import { MAX_TICKS } from "../limits.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { Election, InheritedTicks, RingState, RingStep } from "../ring-state.ts";
 import type { RingAnnouncement, RingStatus } from "../wire.ts";
+import { isExpendable, trimTicks } from "./tick-retention.ts";
 import { raiseTokenFloor } from "./token-floor.ts";
-
-/**
- * A tick is remembered for this many times its `ttlMs`: one for the longest wait of a call, one for
- * the skew of wall clocks, and one for the drift of monotonic clocks.
- */
-export const TICK_MEMORY_FACTOR = 3;
 
 /** A period that exceeds the age of any call, and of any one-time token of a map. */
 const FULL_MEMORY_MS: number = 10_000 * DAY_MS;
@@ -54,7 +49,7 @@ export function keepTicks({ ring, now }: RingStep, ticks: readonly Grant[]): voi
   for (const { key, ttlMs, grantedAtMs = wallMs } of ticks)
     all.set(key, { ...takenTick(key, ttlMs), grantedAtMs });
   const state: InheritedTicks = ring;
-  state.ticks = [...all.values()].slice(-MAX_GRANTS);
+  state.ticks = trimTicks([...all.values()]);
   persist(ring);
 }
 
@@ -241,10 +236,16 @@ export function restoreTicks({ ring }: RingStep, ticks: readonly Grant[]): void 
   state.ticks = ticks;
 }
 
-/** Inherited ticks need no second copy once a committed state has them. */
-export function dropCommittedTicks({ ring }: RingStep, { grants }: ReplicatedState): void {
-  const state: InheritedTicks = ring;
-  state.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
+/**
+ * Inherited ticks need no second copy once a committed state has them. A full ring takes no
+ * expendable ticks, so those are dropped too.
+ */
+export function dropCommittedTicks(step: RingStep, { grants }: ReplicatedState): void {
+  const state: InheritedTicks = step.ring;
+  const isFull = grants.size >= MAX_TICKS;
+  state.ticks = state.ticks.filter(
+    (tick) => !grants.has(tick.key) && !(isFull && isExpendable(step, tick)),
+  );
 }
 
 /** Remembers members that may have continued the ring. */

@@ -8,6 +8,7 @@ import { forgetReleases } from "../grants/deferred-releases.ts";
 import { endDoubt } from "../grants/follower-leases.ts";
 import { indexChange, indexState } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, otherPolicyOf, ticksOf } from "../grants/tick-memory.ts";
+import { isExpendable } from "../grants/tick-retention.ts";
 import {
   clockToken,
   inheritedTokenBound,
@@ -16,7 +17,7 @@ import {
 } from "../grants/token-clock.ts";
 import { raiseTokenFloor } from "../grants/token-floor.ts";
 import { isOnlyRestored } from "../recovery/kept-states.ts";
-import { MAX_GRANTS } from "../limits.ts";
+import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import { drawId, DRAWS_PER_MS, drawTimed, statePositionOf, sendToEach } from "../ring-state.ts";
@@ -255,6 +256,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     const position = { historyId: historyId === 0 ? newHistoryId : historyId, ...next };
     for (const record of predecessor?.records ?? []) setRecord(replicated, record);
     for (const tick of ring.ticks) {
+      if (replicated.grants.size >= MAX_TICKS && isExpendable(step, tick)) continue;
       if (replicated.grants.size < MAX_GRANTS) replicated.grants.set(tick.key, tick);
       else limitMemory(step, now);
     }
@@ -404,6 +406,7 @@ function newLead(step: RingStep, start: TermStart): LeaderState {
     reweighedIn: new Map(),
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
+    ticksExpendableAt: new Deadlines(),
     openGrants: new Set(),
     heldLocks: new Set(),
     dueLocks: new Set(),

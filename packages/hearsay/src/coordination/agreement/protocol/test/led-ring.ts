@@ -372,6 +372,7 @@ function newLead(): LeaderParts {
     reweighedIn: new Map(),
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
+    ticksExpendableAt: new Deadlines(),
     openGrants: new Set(),
     heldLocks: new Set(),
     dueLocks: new Set(),
