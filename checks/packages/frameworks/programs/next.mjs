@@ -1,7 +1,8 @@
 /**
  * Promise: a revalidation on one instance of a Next.js application reaches all instances, even if
  * the instance is starting or shutting down. It also reaches an instance that starts later with the
- * prebuilt pages of its image. The instances run the standalone output of a real build.
+ * prebuilt pages of its image, even after a restart of all instances. The instances run the
+ * standalone output of a real build.
  * @module
  */
 import assert from "node:assert/strict";
@@ -51,7 +52,7 @@ async function tell(standalone) {
     writeFileSync(env.PRICE, price);
   };
 
-  const one = start();
+  let one = start();
   await one.shows("1");
   step("2", "an instance keeps its cache until something is revalidated");
   assert.deepEqual([await one.page(), await one.value()], ["1", "1"]);
@@ -90,9 +91,15 @@ async function tell(standalone) {
   two = start();
   assert.equal(await two.page(), "6");
 
+  step("6", "after a restart of all instances, the page of the image does not return");
+  for (const instance of [one, two]) instance.signal("SIGKILL");
+  await Promise.all([one.ended(), two.ended()]);
+  [one, two] = [start(), start()];
+  if (!servesEarly()) assert.deepEqual([await one.page(), await two.page()], ["6", "6"]);
+  await Promise.all([one.shows("6"), two.shows("6")]);
+
   if (!process.env.HEARSAY_NIGHTLY) return;
   step("6", "an instance that stood still learns what it has missed");
-  await two.shows("6");
   two.signal("SIGSTOP");
   writeFileSync(env.PRICE, "7");
   await one.change("tag");

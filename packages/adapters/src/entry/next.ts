@@ -15,6 +15,7 @@ import type { OptionTable } from "hearsay/internal";
 import type { CacheHandler } from "../next/cache-handler.ts";
 import { earlyRevalidations } from "../next/early-revalidations.ts";
 import { SharedTags } from "../next/shared-tags.ts";
+import { invalidateStoredPages } from "../next/stored-pages.ts";
 import { expectFrameworkDrain, expectFrameworkExit } from "../node/framework-exit.ts";
 import { installedVersion } from "../node/installed-version.ts";
 import { stringOption } from "../node/option-rows.ts";
@@ -55,12 +56,14 @@ const CACHE_HANDLER_OPTIONS: OptionTable<Required<CacheHandlerOptions>> = option
   { needsObject: true },
 );
 
-requireVersion("next", installedVersion("next"), "16.0.0");
+const version = installedVersion("next");
+requireVersion("next", version, "16.0.0");
 
 /**
  * Creates a handler for the Next.js option `cacheHandlers`: an in-memory cache that applies the
  * revalidations of other instances. Resolves when the handler has received their earlier
- * revalidations. Starts no node in `next build` and `next dev`.
+ * revalidations. Without a database, or in a database outage, Next.js renders
+ * the pages of the build again. Starts no node in `next build` and `next dev`.
  * @param node your node, or options for a node that the adapter starts and closes; by default,
  * `sharedNode()`
  * @throws HearsayError `ERR_OPTION`, or the error with which the node fails to start
@@ -89,7 +92,11 @@ export async function createCacheHandler(
   // A handler with a size of 0 bytes ignores revalidations, but pages and `fetch` need them, so
   // this handler has a size of 1.
   const manifest = createDefaultCacheHandler(1);
-  const tags = new SharedTags(program, key, manifest, () => earlyRevalidations(tagsManifest));
+  const tags = new SharedTags(program, key, {
+    updateTags: (all, durations) => manifest.updateTags(all, durations),
+    early: () => earlyRevalidations(tagsManifest),
+    invalidateStored: () => invalidateStoredPages(manifest, version),
+  });
   await program.started;
   await tags.ready();
   return { ...own, updateTags: (all, durations) => tags.update(all, durations), close: tags.close };

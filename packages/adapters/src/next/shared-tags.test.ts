@@ -9,6 +9,7 @@ import { inVirtualTime } from "../test/cluster.ts";
 import type { TagDurations, TagTimes } from "./cache-handler.ts";
 import { earlyRevalidations } from "./early-revalidations.ts";
 import { SharedTags } from "./shared-tags.ts";
+import type { Revalidation } from "./shared-tags.ts";
 
 /** The profile "max" of Next.js. */
 const MAX = { expire: 365 * 86_400 };
@@ -18,6 +19,7 @@ class Instance {
   readonly shared: SharedTags;
   /** Such as `price`, or `price: 60 s more`. */
   readonly told: string[] = [];
+  hasStoredPages = true;
   readonly #cluster: VirtualCluster;
   readonly #manifest: Map<string, TagTimes>;
 
@@ -25,9 +27,15 @@ class Instance {
     this.#cluster = cluster;
     this.#manifest = manifest;
     this.node = node;
-    this.shared = new SharedTags(programNode(node), "next", this, () => {
-      return earlyRevalidations(manifest);
-    });
+    this.shared = new SharedTags(programNode(node), "next", this);
+  }
+
+  early(): Revalidation[] {
+    return earlyRevalidations(this.#manifest);
+  }
+
+  invalidateStored(): void {
+    this.hasStoredPages = false;
   }
 
   async updateTags(tags: string[], durations?: TagDurations): Promise<void> {
@@ -164,8 +172,46 @@ test("with a database, revalidations survive a crash of all instances", async ()
     await Promise.all(["old", "one", "two"].map((name) => cluster.kill(name)));
     const next = await openWith(database, cluster, "next");
     expect(["before", "price"].map((tag) => next.page(tag))).toEqual(["expired", "expired"]);
+    expect([one, two, next].map((it) => it.hasStoredPages)).toEqual([true, true, true]);
   });
 });
+
+test("without a database, no instance trusts its stored pages after a full restart", async () => {
+  await inVirtualTime(async (cluster) => {
+    await (await open(cluster, "one")).shared.update(["price"]);
+    await cluster.kill("one");
+    const again = new Instance(cluster, await cluster.restart("one"));
+    await again.shared.ready();
+    const late = await open(cluster, "late");
+    expect([again, late]).toMatchObject([
+      { told: [], hasStoredPages: false },
+      { told: [], hasStoredPages: false },
+    ]);
+  });
+});
+
+test.for(["isDown", "isPaused"] as const)(
+  "an instance starts in a database outage without its stored pages, and catches up: %s",
+  async (fault) => {
+    using _ = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    await inVirtualTime(async (cluster) => {
+      const database = new VirtualDatabase(cluster);
+      const one = await openWith(database, cluster, "one");
+      await one.shared.update(["price"]);
+      database[fault] = true;
+      const node = await cluster.launch({ name: "two", database });
+      const startedMs = cluster.wallMs();
+      const two = new Instance(cluster, node, new Map([["early", { expired: startedMs }]]));
+      await two.shared.ready();
+      expect([cluster.wallMs() - startedMs, two.hasStoredPages]).toEqual([5000, false]);
+      await cluster.sleep("1m");
+      database.mend();
+      await cluster.until(() => two.page("price") === "expired" && one.page("early") === "expired");
+      await one.shared.update(["stock"]);
+      await cluster.until(() => two.page("stock") === "expired");
+    });
+  },
+);
 
 test("a revalidation in a database outage rejects, and reaches the others afterwards", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});

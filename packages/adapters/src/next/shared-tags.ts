@@ -6,6 +6,8 @@
  *                                ──▶ partitioned and future instances, later
  *
  * With a database, the map is durable, so that the revalidations survive a restart of all instances.
+ * An instance without that history cannot tell which of its stored pages were revalidated, so it
+ * invalidates them all.
  *
  * The call waits for the live instances, so that the next request gets a fresh page from any of
  * them. Each instance timestamps a revalidation with its own clock when it receives the
@@ -29,6 +31,17 @@ export interface Revalidation {
   readonly durations?: TagDurations | undefined;
 }
 
+/** The cache of this instance. */
+export interface OwnCache extends Pick<CacheHandler, "updateTags"> {
+  /**
+   * Returns the revalidations that the cache made without the adapter. It is called before the
+   * adapter changes the cache.
+   */
+  early?(): readonly Revalidation[];
+  /** Invalidates all entries that the cache had when the process started. */
+  invalidateStored?(): void;
+}
+
 /** One revalidated tag, as the map stores it. */
 interface RevalidatedTag {
   /** Makes each revalidation of a tag a distinct value. */
@@ -46,7 +59,7 @@ const KEEP_MS: number = 90 * DAY_MS;
 export class SharedTags {
   /** Flushes the pending revalidations, and closes the node if the adapter created it. */
   readonly close: () => Promise<void>;
-  readonly #own: Pick<CacheHandler, "updateTags">;
+  readonly #own: OwnCache;
   readonly #map: ReplicatedMap<RevalidatedTag>;
   readonly #updates = new Set<Promise<unknown>>();
   readonly #ready: Promise<void>;
@@ -57,17 +70,7 @@ export class SharedTags {
   #isClosed = false;
   #isReady = false;
 
-  /**
-   * @param own the cache of this instance
-   * @param early returns the revalidations that this cache made without the adapter; it is called
-   * before the cache receives any revalidation from other instances
-   */
-  constructor(
-    program: ProgramNode,
-    key: string,
-    own: Pick<CacheHandler, "updateTags">,
-    early: () => readonly Revalidation[] = () => [],
-  ) {
+  constructor(program: ProgramNode, key: string, own: OwnCache) {
     const name = `${key} tags`;
     this.#own = own;
     this.#program = program;
@@ -76,7 +79,7 @@ export class SharedTags {
     this.#map.watch(({ value, isLocal }) => {
       if (this.#isReady && !isLocal && value !== undefined) this.#apply(value.tag, value.durations);
     });
-    this.#ready = this.#catchUp(early);
+    this.#ready = this.#start();
     // The promise rejects if the node fails to start, which the node reports itself.
     this.#ready.catch(() => {});
     this.close = endWithNode(
@@ -92,9 +95,7 @@ export class SharedTags {
     );
   }
 
-  /**
-   * Resolves when this instance's cache has applied the earlier revalidations of other instances.
-   */
+  /** Resolves when this instance's cache has no valid entry that was revalidated earlier. */
   ready(): Promise<void> {
     return this.#ready;
   }
@@ -111,12 +112,40 @@ export class SharedTags {
   }
 
   /**
-   * Applies the revalidations in the map. Nothing may be awaited after the map is ready, because
+   * Waits for the map, but not through a database outage. Nothing may be awaited after that, because
    * until Next.js has the handler, its new revalidations would bypass the adapter again.
    */
-  async #catchUp(early: () => readonly Revalidation[]): Promise<void> {
-    await this.#map.ready();
-    for (const revalidation of early()) this.#share(revalidation).catch(this.#report);
+  async #start(): Promise<void> {
+    const { hasDatabase } = this.#program.node;
+    const loaded = this.#map.ready().then(() => true);
+    const isLoaded = await (hasDatabase ? Promise.race([loaded, this.#probe(loaded)]) : loaded);
+    for (const revalidation of this.#own.early?.() ?? [])
+      this.#share(revalidation).catch(this.#report);
+    if (!isLoaded || !hasDatabase) this.#own.invalidateStored?.();
+    if (isLoaded) return this.#catchUp();
+    // The map never loads if the node closes first.
+    loaded.then(() => this.#catchUp()).catch(() => {});
+  }
+
+  /**
+   * Resolves with `false` if the database fails, and otherwise like `loaded`. A timer cannot tell an
+   * outage, because after a crash the map also waits for the registrations of killed instances.
+   */
+  async #probe(loaded: Promise<boolean>): Promise<boolean> {
+    await this.#program.started;
+    for (;;) {
+      try {
+        await this.#map.latest("probe", { timeoutMs: CONVERGENCE_MS });
+        return loaded;
+      } catch (error) {
+        const { code } = error as HearsayError;
+        if (code === "ERR_DATABASE") return false;
+        if (code !== "ERR_TIMEOUT") return loaded;
+      }
+    }
+  }
+
+  #catchUp(): void {
     for (const { tag, durations } of this.#map.values()) this.#apply(tag, durations);
     this.#isReady = true;
   }

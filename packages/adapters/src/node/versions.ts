@@ -7,12 +7,16 @@
  */
 import { HearsayError } from "hearsay";
 
+export function isAtLeast(version: string, oldest: string): boolean {
+  return version.localeCompare(oldest, "en", { numeric: true }) >= 0;
+}
+
 /**
  * Throws `ERR_OPTION` if `found` is older than `oldest`. An unknown version, as in some bundles, is
  * accepted.
  */
 export function requireVersion(framework: string, found: string | undefined, oldest: string): void {
-  if (found === undefined || found.localeCompare(oldest, "en", { numeric: true }) >= 0) return;
+  if (found === undefined || isAtLeast(found, oldest)) return;
   throw new HearsayError(
     "ERR_OPTION",
     `@hearsay/adapters needs ${framework} ${oldest} or later, but the program has ${found}: update ${framework}`,
