@@ -189,8 +189,6 @@ export function mapCheckers(record: MapRecord): Record<string, Checker> {
           given().mayBeApart(by, fromMs, atMs),
         );
         if (mayBeApart && !values.isDurable) continue;
-        // In the previous release, a node without seeds is ready at once.
-        if (replica.by.release === "previous" && atMs === replica.by.startMs) continue;
         // No member can know of a replica that was opened behind a partition, and an instance that
         // discovery has dropped no longer counts.
         const faults = given()
