@@ -398,6 +398,13 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     expect(chat.output).not.toContain("ERR_");
   });
 
+  test("the chat's pods delay SIGTERM, and leave 10 s of their grace period for close()", async () => {
+    const { spec } = (await stored("/apis/apps/v1", "deployments/chat")).spec.template;
+    const { seconds } = spec.containers[0].lifecycle.preStop.sleep;
+    expect(seconds).toBeGreaterThan(0);
+    expect(spec.terminationGracePeriodSeconds - seconds).toBeGreaterThanOrEqual(10);
+  });
+
   test("the headless service of the page selects the chat's pods, also before they are ready", async () => {
     await kubernetes.apply("shop", blockOf("deploy", "headless.yaml"));
     const { template } = (await stored("/apis/apps/v1", "deployments/chat")).spec;

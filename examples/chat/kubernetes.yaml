@@ -56,6 +56,10 @@ spec:
           readinessProbe:
             httpGet: { path: /ready, port: http }
             periodSeconds: 1
+          # Delays SIGTERM, because requests still arrive until every proxy has removed the pod.
+          lifecycle:
+            preStop:
+              sleep: { seconds: 5 }
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }

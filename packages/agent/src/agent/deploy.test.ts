@@ -69,6 +69,14 @@ describe("the container file", () => {
   });
 });
 
+it.each(["container/Containerfile", "../examples/chat/Containerfile"])(
+  "%s has the version of Node.js that the build requires",
+  (path) => {
+    const { engines } = JSON.parse(read("../package.json")) as { engines: { node: string } };
+    expect(`>=${/library\/node:(\d+)/u.exec(read(path))?.[1]}`).toBe(engines.node);
+  },
+);
+
 describe("the systemd unit", () => {
   const text = readFileSync(UNIT, "utf8");
 
