@@ -82,4 +82,14 @@ describe("parsing", () => {
     expect(addressHost(parseAddress("[::1]:80"))).toBe("::1");
     expect(addressHost(parseAddress("1.2.3.4:80"))).toBe("1.2.3.4");
   });
+
+  test.each(["7946", "0:7946", "[7946]", "10.0.1", "010.0.0.1:80", "0x7f.1", "10.0.0.256"])(
+    "%s is refused, because its numbers are not an IP address",
+    (text) => expect(splitHostPort(text)).toBeUndefined(),
+  );
+
+  test.each(["10.0.0.1", "7946a", "1.example", "db.1", "10.0.0.1.example", "402817365519"])(
+    "%s is a host",
+    (host) => expect(splitHostPort(host)).toEqual({ host, port: undefined }),
+  );
 });

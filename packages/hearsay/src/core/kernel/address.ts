@@ -116,8 +116,14 @@ export interface HostPort {
 }
 
 /**
+ * The system's resolver reads such a host as an IPv4 address: 7946 as 0.0.31.10, and 10.0.1 as
+ * 10.0.0.1. Twelve digits are a name, because one in 280 Docker containers has such an ID.
+ */
+const NUMERIC_HOST = /^(?!\d{12}$)(?:(?:\d+|0x[\da-f]+)(?:\.|$))+$/i;
+
+/**
  * Splits `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address. Returns `undefined` for
- * any other string.
+ * any other string, and for a host that consists of numbers but is not an IPv4 address.
  */
 export function splitHostPort(text: string): HostPort | undefined {
   const bracketed = /^\[([^\]]+)\](?::(\d{1,5}))?$/.exec(text);
@@ -127,7 +133,8 @@ export function splitHostPort(text: string): HostPort | undefined {
     return parseIpv6(text) === undefined ? undefined : { host: text, port: undefined };
   const port = match[2] === undefined ? undefined : Number(match[2]);
   if (port !== undefined && port > MAX_PORT) return undefined;
-  return { host: match[1] as string, port };
+  const host = match[1] as string;
+  return NUMERIC_HOST.test(host) && parseIpv4(host) === undefined ? undefined : { host, port };
 }
 
 /** Parses an IPv4 or IPv6 address into bytes. Returns `undefined` if the string is neither. */
