@@ -138,7 +138,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     openDurableMaps(node, settings);
   } catch (error) {
     recordingFile?.close();
-    throw optionMessage(error, { flags, env, file }) ?? error;
+    throw takeover.tagsError(error) ?? optionMessage(error, { flags, env, file }) ?? error;
   }
   const whyNoWrites = watchGossipSeeds(node);
   const hasSavedMaps = watchSnapshots(node);

@@ -85,6 +85,13 @@ it("the table has every option that names a file, except the files that the agen
   );
 });
 
+it.each([
+  ["a reserved name", { hs: "x" }, /--tags-file: \S+tags: tags\.hs: expected another name/u],
+  ["too many bytes", { a: "x".repeat(600) }, /--tags-file: \S+tags: .*512/u],
+])("the error for %s in a tags file names the file", async (_, tags, pattern) => {
+  expect(await checkFile("--tags-file", "tags", JSON.stringify(tags))).toEqual(refused(pattern));
+});
+
 describe.each(FILES)("%s %s", (option, name, valid) => {
   it("is refused in UTF-16, with or without a byte-order mark", async () => {
     for (const text of [valid, `\uFEFF${valid}`]) {

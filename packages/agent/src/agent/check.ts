@@ -57,7 +57,8 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
   const note = (facts: object, message: string): void => {
     warnings.push("code" in facts ? `${message} (${String(facts.code)})` : message);
   };
-  const { tags } = new Takeover(settings, { debug: note, info: note, warn: note, error: note });
+  const takeover = new Takeover(settings, { debug: note, info: note, warn: note, error: note });
+  const { tags } = takeover;
   const secrets = new KnownSecrets(settings, credentials);
   secrets.checkPublicOptions(tags);
   const placed = await withAddresses(settings, (name) => {
@@ -76,7 +77,7 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
       await node.stop();
     }
   } catch (error) {
-    throw optionMessage(error, sources) ?? error;
+    throw takeover.tagsError(error) ?? optionMessage(error, sources) ?? error;
   }
   const mayMove = file?.node !== undefined && !hasOption("http", sources);
   const ports = plannedPorts(settings, credentials, mayMove);

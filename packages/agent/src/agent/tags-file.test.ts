@@ -27,6 +27,17 @@ it("that cannot be written keeps the tags from changing", async () => {
   expect(givenTags(node.local)).not.toHaveProperty("a");
 });
 
+it.each([
+  ['{\n  "a": "1",\n  "port": 80\n}', ':3:11: "port": expected a string, got a number; put it in'],
+  ['{"zone": null}', ':1:10: "zone": expected a string, got null'],
+  ['{"roles": ["a"]}', ':1:11: "roles": expected a string, got a list'],
+  ['["a"]', ': expected a JSON object of strings, such as {"role": "web"}, got a list'],
+])("%j is refused with the place and the cause", (text, message) => {
+  const file = join(folder, "wrong");
+  writeFileSync(file, text);
+  expect(() => readTagsFile(file)).toThrow(`${file}${message}`);
+});
+
 it.skipIf(process.platform === "win32")("is written behind a link", async () => {
   const [file, link] = [join(folder, "kept"), join(folder, "link")];
   writeFileSync(file, "{}");

@@ -5,16 +5,14 @@
  */
 import { UsageError } from "@hearsay/terminal";
 import type { Logger } from "hearsay";
-import * as z from "zod";
-import { parseJsonText } from "../files/json-text.ts";
+import { parseJsonText, placeOfValue } from "../files/json-text.ts";
 import { parsePasted } from "../files/pasted-text.ts";
 import { replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
+import { kindOf, notString } from "../files/structured-text.ts";
 import { ApiError } from "../http/server/errors.ts";
 import { givenTags } from "../http/routes/tag-changes.ts";
 import type { Tagged } from "../http/routes/tag-changes.ts";
-
-const schema = z.record(z.string(), z.string());
 
 /**
  * @returns `undefined` if the file does not exist
@@ -23,11 +21,17 @@ const schema = z.record(z.string(), z.string());
 export function readTagsFile(file: string): Readonly<Record<string, string>> | undefined {
   const content = readSmallFile("--tags-file", file);
   if (content === undefined) return undefined;
-  const result = schema.safeParse(
-    parsePasted(file, content.text, (text) => parseJsonText(file, text)),
-  );
-  if (result.success) return result.data;
-  throw new UsageError(`--tags-file: expected a JSON object of strings in ${file}`);
+  const tags = parsePasted(file, content.text, (text) => parseJsonText(file, text));
+  if (kindOf(tags) !== "an object") {
+    const expected = 'a JSON object of strings, such as {"role": "web"}';
+    throw new UsageError(`--tags-file: ${file}: expected ${expected}, got ${kindOf(tags)}`);
+  }
+  for (const [name, value] of Object.entries(tags as object)) {
+    if (typeof value === "string") continue;
+    const place = `${file}:${placeOfValue(content.text, name)}`;
+    throw new UsageError(`--tags-file: ${place}: ${JSON.stringify(name)}: ${notString(value)}`);
+  }
+  return tags as Record<string, string>;
 }
 
 /**

@@ -3,6 +3,8 @@
  * file, and discovery.
  * @module
  */
+import { UsageError } from "@hearsay/terminal";
+import { HearsayError } from "hearsay";
 import type { HearsayNode, Logger } from "hearsay";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
 import type { Tagged } from "../http/routes/tag-changes.ts";
@@ -28,6 +30,13 @@ export class Takeover {
     this.#logger = logger;
     this.tags = tagsFile === undefined ? undefined : readTagsFile(tagsFile);
     if (serfSnapshot !== undefined) this.#snapshot = new SerfSnapshot(serfSnapshot, rejoin, logger);
+  }
+
+  /** If the node has refused the tags from the tags file, returns an error that names the file. */
+  tagsError(error: unknown): UsageError | undefined {
+    if (this.tags === undefined || !(error instanceof HearsayError)) return undefined;
+    if (error.code !== "ERR_META_TOO_LARGE" && !error.option?.startsWith("tags")) return undefined;
+    return new UsageError(`--tags-file: ${this.#settings.tagsFile}: ${error.message}`);
   }
 
   /** Call this method before the node starts. */

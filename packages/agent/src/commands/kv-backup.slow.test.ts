@@ -323,7 +323,7 @@ it.each([
   ["expected either value or base64", '{"key":"b"}'],
   ["expected version 1 or 2", '{"format":"hearsay-map","version":3}'],
   [
-    'expected one complete JSON object, such as {"key":"a","value":1}; for one object per line, use jq -c',
+    'expected one complete JSON object, such as {"key":"a","value":1}, got an object that continues in the next line; for one object per line, use jq -c',
     "{\n}",
   ],
   ['unknown field "ttl"', '{"key":"b","value":1,"ttl":5}'],

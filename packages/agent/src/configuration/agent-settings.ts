@@ -414,9 +414,8 @@ export function optionMessage(error: unknown, sources: OptionSources): UsageErro
   const key = error.option?.split(/[.[]/u)[0] ?? "";
   const own = OWN_KEYS[key] ?? key;
   const option = AGENT_OPTIONS.find((spec) => spec.key === own);
-  // Two messages are passed on unchanged. The message about a secret already includes the remedy
-  // and never includes the secret. Oversized tags may come from the tags file rather than from
-  // `--tag`.
+  // Two messages are passed on unchanged, because they already include the remedy: the message
+  // about a secret, which never includes the secret, and the message about oversized tags.
   const isComplete = own === "secret" || error.code === "ERR_META_TOO_LARGE";
   if (option === undefined || isComplete) return new UsageError(error.message);
   // The library's message cites the bytes that remain in a packet, which is not the number that the

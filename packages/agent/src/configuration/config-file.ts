@@ -10,6 +10,7 @@ import { parseJsonText } from "../files/json-text.ts";
 import { parsePasted } from "../files/pasted-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import type { SmallFile } from "../files/small-file.ts";
+import { kindOf, notString } from "../files/structured-text.ts";
 import type { StructuredText, TextReader } from "../files/structured-text.ts";
 import type { ConfigFile } from "./option-sources.ts";
 import type { OptionSpec } from "./options.ts";
@@ -155,16 +156,18 @@ function unknownKey(key: string, options: readonly OptionSpec[], isSerfs: boolea
  */
 function textOf(option: OptionSpec, value: unknown, place: string): string | readonly string[] {
   if (option.list === true) {
-    const isRecord = typeof value === "object" && value !== null && !Array.isArray(value);
-    const items = isRecord && option.isRecord === true ? Object.values(value) : value;
-    if (!Array.isArray(items) || !items.every((item) => typeof item === "string")) {
+    const isRecord = option.isRecord === true && kindOf(value) === "an object";
+    if (!isRecord && !Array.isArray(value)) {
       const rule = option.isRecord === true ? "an object of strings" : "an array of strings";
-      throw new UsageError(`${place}: ${option.key}: expected ${rule}`);
+      throw new UsageError(`${place}: ${option.key}: expected ${rule}, got ${kindOf(value)}`);
     }
-    return isRecord ? Object.keys(value).map((name, i) => `${name}=${items[i]}`) : items;
+    return Object.entries(value as object).map(([name, item]: [string, unknown], i) => {
+      if (typeof item === "string") return isRecord ? `${name}=${item}` : item;
+      const which = isRecord ? JSON.stringify(name) : `item ${i + 1}`;
+      throw new UsageError(`${place}: ${option.key}: ${which}: ${notString(item)}`);
+    });
   }
   if (typeof value === "string") return value;
   if (typeof value === "number" || typeof value === "boolean") return String(value);
-  const got = value === null ? "null" : Array.isArray(value) ? "a list" : "an object";
-  throw new UsageError(`${place}: ${option.key}: expected one value, got ${got}`);
+  throw new UsageError(`${place}: ${option.key}: expected one value, got ${kindOf(value)}`);
 }

@@ -20,7 +20,8 @@
 import { printable } from "@hearsay/terminal/printable";
 import * as z from "zod";
 import { invalid, MAX_BACKUP_LINE_BYTES, readLines } from "./backup-lines.ts";
-import type { Pieces } from "./backup-lines.ts";
+import type { Pieces, TextLine } from "./backup-lines.ts";
+import { parseObject } from "./backup-syntax.ts";
 import { hasOversizedNumber, inexactNumber } from "./exact-numbers.ts";
 
 export const BACKUP_TYPE = "application/x-ndjson";
@@ -146,7 +147,7 @@ export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
     let { text } = line;
     let parsed: ParsedLine;
     try {
-      parsed = parseLine(text, mayRound);
+      parsed = parseLine(line, mayRound);
     } catch (error) {
       throw invalid(number, printable((error as Error).message));
     }
@@ -198,8 +199,8 @@ function countWarning(line: number, keys: number, entries: number): string {
 }
 
 /** @param mayRound whether the line belongs to a backup of version 1 */
-function parseLine(text: string, mayRound: boolean): ParsedLine {
-  const fields = parseObject(text);
+function parseLine({ text, indent = 0 }: TextLine, mayRound: boolean): ParsedLine {
+  const fields = parseObject(text, indent);
   const { format, version, durable, end, keys, key, value, base64, expiresAt } = fields;
   if (format === FORMAT) {
     const unstated = version === 2 || durable === "unknown" ? "unknown" : undefined;
@@ -237,17 +238,6 @@ function parseLine(text: string, mayRound: boolean): ParsedLine {
   }
   const bytes = value === undefined ? decodeBase64(base64) : encodeValue(value);
   return { content: { key, bytes, expiresAt: parseTime(expiresAt) }, isRounded };
-}
-
-function parseObject(text: string): Record<string, unknown> {
-  try {
-    if (text.startsWith("{")) return JSON.parse(text) as Record<string, unknown>;
-  } catch {
-    // The parser's message quotes the line, which may contain a secret.
-  }
-  throw new Error(
-    'expected one complete JSON object, such as {"key":"a","value":1}; for one object per line, use jq -c',
-  );
 }
 
 function encodeValue(value: unknown): Buffer {

@@ -17,6 +17,8 @@ export type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export interface TextLine {
   readonly number: number;
   readonly text: string;
+  /** The number of spaces that were trimmed before `text`. */
+  readonly indent?: number;
 }
 
 const NEWLINE = 0x0a;
@@ -31,14 +33,14 @@ export async function* readLines(pieces: Pieces): AsyncGenerator<TextLine> {
   const decode = textDecoder();
   let parts: Uint8Array[] = [];
   let [number, length] = [1, 0];
-  const takeText = (): string => {
+  const takeLine = (): TextLine => {
     const bytes = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
-    // Trimming also removes a carriage return.
-    const text = decode(bytes, true)?.trim();
-    if (text === undefined) throw invalid(number, NOT_UTF8);
+    const whole = decode(bytes, true);
+    if (whole === undefined) throw invalid(number, NOT_UTF8);
     parts = [];
     length = 0;
-    return text;
+    // Trimming also removes a carriage return.
+    return { number, text: whole.trim(), indent: whole.length - whole.trimStart().length };
   };
   for await (const piece of pieces) {
     for (let start = 0; start < piece.length; number++) {
@@ -50,13 +52,13 @@ export async function* readLines(pieces: Pieces): AsyncGenerator<TextLine> {
         throw invalid(number, `expected a line of at most ${MAX_BACKUP_LINE_BYTES} bytes`);
       }
       if (newline < 0) break;
-      const text = takeText();
-      if (text !== "") yield { number, text };
+      const line = takeLine();
+      if (line.text !== "") yield line;
       start = end + 1;
     }
   }
-  const text = takeText();
-  if (text !== "") yield { number, text };
+  const line = takeLine();
+  if (line.text !== "") yield line;
 }
 
 export function invalid(line: number, message: string): InvalidBackup {

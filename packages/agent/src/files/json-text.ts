@@ -4,7 +4,7 @@
  * may contain a key.
  * @module
  */
-import { parseTree, printParseErrorCode } from "jsonc-parser";
+import { findNodeAtLocation, parseTree, printParseErrorCode, visit } from "jsonc-parser";
 import type { Node, ParseError } from "jsonc-parser";
 import { UsageError } from "@hearsay/terminal";
 import { placeOf, withoutContent } from "./structured-text.ts";
@@ -19,6 +19,9 @@ const CAUSES: Readonly<Record<string, string>> = {
   CloseBraceExpected: 'expected a closing "}"',
   CloseBracketExpected: 'expected a closing "]"',
   EndOfFileExpected: "expected the end of the file after the last value",
+  InvalidCommentToken: "expected no comment",
+  InvalidNumberFormat: "expected a number such as 12 or 0.5",
+  UnexpectedEndOfNumber: "expected a number such as 12 or 0.5",
   UnexpectedEndOfComment: "expected the end of a comment, */",
   UnexpectedEndOfString: 'expected a closing " in the same line',
   InvalidCharacter: "expected no control characters in a string",
@@ -38,6 +41,34 @@ export function parseJsonText(file: string, text: string): unknown {
     if (!(error instanceof RangeError)) throw error;
     throw new UsageError(`${file}: the JSON is nested too deeply`);
   }
+}
+
+/** Returns the `line:column` of a top-level property's value, in a text that parses. */
+export function placeOfValue(text: string, name: string): string {
+  const tree = parseTree(text, [], { allowTrailingComma: true });
+  return placeOf(text, (tree && findNodeAtLocation(tree, [name])?.offset) ?? 0);
+}
+
+/**
+ * Finds the first error in a text that `JSON.parse` has refused. Returns `undefined` if the text is
+ * nested too deeply before that error.
+ */
+export function strictJsonError(text: string): { offset: number; cause: string } | undefined {
+  let first: ParseError | undefined;
+  const onError = (error: ParseError["error"], offset: number, length: number): void => {
+    first ??= { error, offset, length } as ParseError;
+  };
+  try {
+    visit(text, { onError }, { disallowComments: true });
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+  }
+  if (first === undefined) return undefined;
+  const { offset } = first;
+  const before = text.slice(0, offset).trimEnd();
+  return before.endsWith(",") && /[}\]]/u.test(text.charAt(offset))
+    ? { offset: before.length - 1, cause: "expected no comma after the last value" }
+    : { offset, cause: causeOf(text, first) };
 }
 
 function parse(file: string, text: string): unknown {

@@ -32,3 +32,16 @@ export function placeOf(text: string, offset: number): string {
   const before = text.slice(0, offset).split("\n");
   return `${before.length}:${(before.at(-1) ?? "").length + 1}`;
 }
+
+/** Names the type of a parsed value. Errors do not quote the value, because it may be a secret. */
+export function kindOf(value: unknown): string {
+  if (value === null) return "null";
+  if (typeof value === "object") return Array.isArray(value) ? "a list" : "an object";
+  return `a ${typeof value}`;
+}
+
+/** The cause of an error for a value that must be a string. */
+export function notString(value: unknown): string {
+  const remedy = typeof value === "object" ? "" : "; put it in double quotes";
+  return `expected a string, got ${kindOf(value)}${remedy}`;
+}

@@ -18,10 +18,11 @@ const HEADER = /^[ \t]*\[[ \t]*["']?([\w-]+)["']?[ \t]*\]/gmu;
 export function readToml(file: string, text: string): StructuredText {
   const places = placesOf(text);
   const entries = Object.entries(parsed(file, text)).map(([name, value]) => {
-    const refuse = (): never => {
+    const refuse = (inner?: string): never => {
       const rule = "a string in quotes, a whole number, true or false";
       const at = places.has(name) ? `${file}:${places.get(name)}` : file;
-      throw new UsageError(`${at}: ${name}: expected ${rule}, got a fraction or a date`);
+      const which = inner === undefined ? name : `${name}: ${inner}`;
+      throw new UsageError(`${at}: ${which}: expected ${rule}, got a fraction or a date`);
     };
     return [name, textsOf(value, refuse, 1)];
   });
@@ -45,13 +46,16 @@ function parsed(file: string, text: string): object {
  * Converts values to strings. Fractions and dates are rejected, because the parser loses their
  * spelling: 1.10 would become 1.1. No option is nested deeper than one level.
  */
-function textsOf(value: unknown, refuse: () => never, levels: number): unknown {
+function textsOf(value: unknown, refuse: (inner?: string) => never, levels: number): unknown {
   if (typeof value === "number" || value instanceof Date) return refuse();
   if (typeof value !== "object" || value === null) return String(value);
   if (levels === 0) return value;
-  const inner = (item: unknown): unknown => textsOf(item, refuse, levels - 1);
-  if (Array.isArray(value)) return value.map(inner);
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, inner(item)]));
+  const inner = (item: unknown, name: string): unknown =>
+    textsOf(item, () => refuse(name), levels - 1);
+  if (Array.isArray(value)) return value.map((item, i) => inner(item, `item ${i + 1}`));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, item]) => [name, inner(item, JSON.stringify(name))]),
+  );
 }
 
 /**
