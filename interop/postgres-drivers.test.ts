@@ -11,7 +11,16 @@ import { MANUAL_POOL } from "./test/manual-pool.ts";
 import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
 import { PostgresServer } from "./test/postgres-server.mjs";
 
-const DRIVERS = ["pg", "postgres.js", "Kysely", "Drizzle", "Knex", "Sequelize", "Prisma"];
+const DRIVERS = [
+  "pg",
+  "postgres.js",
+  "Kysely",
+  "Drizzle",
+  "Knex",
+  "Sequelize",
+  "Prisma 7",
+  "Prisma 8",
+];
 
 const page = readFileSync(new URL("../docs/postgres.md", import.meta.url), "utf8");
 
@@ -59,5 +68,16 @@ describe.skipIf(lacksPgBouncer())("drivers", () => {
     const settings = { driver, line: row?.split("`")[1], max, directUrl, bouncerUrl, replicaUrl };
     const { stdout } = await node("program.mjs", JSON.stringify(settings));
     expect(stdout).toContain("all checks have passed");
+  });
+
+  test("postgres.js is refused with its default pipeline", async () => {
+    const { stdout } = await node("pipeline.mjs");
+    expect(stdout).toMatch(/^ERR_OPTION .*max_pipeline: 1, got 100/u);
+  });
+
+  test("the sql object of postgres.js has a type that hearsay accepts", async () => {
+    const tsc = fileURLToPath(new URL("../node_modules/typescript/bin/tsc", import.meta.url));
+    const flags = ["--ignoreConfig", "--noEmit", "--strict", "--skipLibCheck", "--checkJs"];
+    await node(tsc, ...flags, "--module", "nodenext", "--types", "node", "pipeline.mjs");
   });
 });

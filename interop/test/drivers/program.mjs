@@ -60,7 +60,7 @@ const DRIVERS = {
     const sequelize = new Sequelize(url, { logging: false, replication, pool: { max } });
     return { sequelize, transact: (act) => sequelize.transaction(act) };
   },
-  async Prisma(url, replica) {
+  async "Prisma 7"(url, replica) {
     const { PrismaPg } = await import("@prisma/adapter-pg");
     const { readReplicas } = await import("@prisma/extension-read-replicas");
     const { PrismaClient } = await import("./client/index.js");
@@ -69,6 +69,20 @@ const DRIVERS = {
     const prisma = replica ? at(url).$extends(readReplicas({ replicas: [at(replica)] })) : at(url);
     const patient = { maxWait: 300_000, timeout: 300_000 };
     return { prisma, transact: (act) => prisma.$transaction(act, patient) };
+  },
+  /** Prisma gets the same pool, so the checks also cover a program that shares the pool. */
+  async "Prisma 8"(url) {
+    const builder = await import("@prisma/orm-postgres/contract-builder");
+    const { default: prisma } = await import("@prisma/orm-postgres/runtime");
+    const contract = builder.defineContract(
+      { requiredCapabilities: [...builder.postgresDriver] },
+      ({ field, model, type }) => ({
+        models: { User: model("User", { fields: { id: field.column(type.Int()).id() } }) },
+      }),
+    );
+    const pool = poolOf(url);
+    const db = prisma({ contract, pg: pool });
+    return { pool, transact: (act) => db.transaction(act) };
   },
 };
 
@@ -205,7 +219,7 @@ async function survivesDemotion() {
 async function connectStale() {
   let query;
   const spy = (source) => {
-    query = typeof source === "function" ? source : (...args) => source.query(...args);
+    query = (source.unsafe ?? source.query)?.bind(source) ?? source;
     return postgres(source);
   };
   const services = await connect(directUrl, spy);

@@ -4,7 +4,13 @@
  * @module
  */
 import crypto from "node:crypto";
-import { MINUTE_MS, optionError, RESPONSE_MS, waitFor } from "../../../core/kernel/index.ts";
+import {
+  HearsayError,
+  MINUTE_MS,
+  optionError,
+  RESPONSE_MS,
+  waitFor,
+} from "../../../core/kernel/index.ts";
 import type { AbortOptions, Waiter } from "../../../core/kernel/index.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 import { PgPool } from "./pg-pool.ts";
@@ -29,6 +35,12 @@ import type { Connections, Lane, Statement } from "./statement-limit.ts";
  * have PostgreSQL's SQLSTATE as their `code`, or wrap such an error as ORMs do.
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
+
+/** The options that the `sql` object of postgres.js exposes. Bun's `SQL` has only `max`. */
+interface SqlOptions {
+  readonly max?: number;
+  readonly max_pipeline?: number;
+}
 
 interface StatementOptions extends AbortOptions {
   /** How often a statement runs if it fails with a serialization failure each time. */
@@ -314,13 +326,20 @@ function connectionsOf(source: PostgresQuery | { readonly query: PostgresQuery }
   const query = queryOf(source);
   const pg = PgPool.of(source);
   if (pg !== undefined) return { send: pg.call.bind(pg), free: () => pg.free };
-  // The `sql` object of postgres.js and of Bun exposes its pool size.
-  const size = (source as { options?: { max?: number } }).options?.max ?? ASSUMED_POOL_SIZE;
+  const { max: size = ASSUMED_POOL_SIZE, max_pipeline: pipeline = 1 } =
+    (source as { readonly options?: SqlOptions }).options ?? {};
+  if (pipeline > 1) throw pipelineError(pipeline);
   return {
     send: (statement, values, { resolve, reject }) =>
       void Promise.resolve(query(textOf(statement), values)).then(resolve, reject),
     free: (heldByMaps) => size - heldByMaps,
   };
+}
+
+function pipelineError(received: number): HearsayError {
+  const message = `database: expected a client of postgres.js with max_pipeline: 1, got ${received}, so a lease renewal could wait behind a blocked statement. Give hearsay its own client: postgres(url, { max: 4, max_pipeline: 1 })`;
+  const expected = "max_pipeline: 1";
+  return new HearsayError("ERR_OPTION", message, { option: "database", expected, received });
 }
 
 function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): PostgresQuery {

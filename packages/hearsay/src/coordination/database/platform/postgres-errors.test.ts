@@ -66,6 +66,17 @@ test("the template tag of postgres.js is called through its method unsafe", asyn
   expect(await postgresArbiter(sql).read("a")).toEqual({ version: "1", value: "a" });
 });
 
+test("a client of postgres.js that pipelines is refused with the option to add", () => {
+  const sql = Object.assign(async () => [], { unsafe: async () => [] });
+  expect(() => postgresArbiter(Object.assign(sql, { options: { max_pipeline: 100 } }))).toThrow(
+    expect.objectContaining({
+      code: "ERR_OPTION",
+      message: expect.stringContaining("postgres(url, { max: 4, max_pipeline: 1 })"),
+    }),
+  );
+  expect(() => postgresArbiter(Object.assign(sql, { options: { max_pipeline: 1 } }))).not.toThrow();
+});
+
 const missing = Object.assign(new Error("no such table"), { code: NO_TABLE });
 
 test.each([

@@ -28,8 +28,8 @@ import { migrationStatement } from "./postgres-schema.ts";
  * ```ts
  * const node = createNode({ database: postgres(new pg.Pool()) });
  * ```
- * @param pool a `pg` pool, or a function that runs a statement; docs/postgres.md shows that
- *   function for other drivers
+ * @param pool a `pg` pool, the `sql` object of postgres.js with `max_pipeline: 1`, or a function
+ *   that runs a statement; docs/postgres.md shows that function for other drivers
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgres(
