@@ -30,7 +30,7 @@ import { combinedStatements } from "./combined-statements.ts";
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgresArbiter(
-  database: PostgresQuery | { readonly query: PostgresQuery },
+  database: PostgresQuery | { readonly query: PostgresQuery } | { readonly unsafe: PostgresQuery },
   options: PostgresArbiterOptions = {},
 ): Arbiter {
   return withArbiterErrors("PostgreSQL", () => arbiterIn(database, options));
@@ -40,7 +40,7 @@ export function postgresArbiter(
  * Creates the arbiter without converting its errors, so its calls reject with a `ServiceFailure`.
  */
 export function arbiterIn(
-  database: PostgresQuery | { readonly query: PostgresQuery },
+  database: PostgresQuery | { readonly query: PostgresQuery } | { readonly unsafe: PostgresQuery },
   options: PostgresArbiterOptions,
 ): Arbiter {
   const { cluster, ...names } = POSTGRES_ARBITER_OPTIONS.resolve(options);

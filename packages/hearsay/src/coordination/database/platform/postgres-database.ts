@@ -36,6 +36,11 @@ import type { Connections, Lane, Statement } from "./statement-limit.ts";
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
 
+type Source =
+  | PostgresQuery
+  | { readonly query: PostgresQuery }
+  | { readonly unsafe: PostgresQuery };
+
 /** The options that the `sql` object of postgres.js exposes. Bun's `SQL` has only `max`. */
 interface SqlOptions {
   readonly max?: number;
@@ -130,7 +135,7 @@ export class PostgresDatabase {
   #protection: Promise<void> | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
+  constructor(source: Source, objects: PostgresObjects) {
     this.#limit = LIMITS.get(source) ?? new StatementLimit(connectionsOf(source));
     LIMITS.set(source, this.#limit);
     this.#objects = objects;
@@ -322,7 +327,7 @@ function cancelAfter(run: Run, ms: number): void {
   run.timer.unref();
 }
 
-function connectionsOf(source: PostgresQuery | { readonly query: PostgresQuery }): Connections {
+function connectionsOf(source: Source): Connections {
   const query = queryOf(source);
   const pg = PgPool.of(source);
   if (pg !== undefined) return { send: pg.call.bind(pg), free: () => pg.free };
@@ -342,16 +347,12 @@ function pipelineError(received: number): HearsayError {
   return new HearsayError("ERR_OPTION", message, { option: "database", expected, received });
 }
 
-function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): PostgresQuery {
-  const pool = source as { readonly query: PostgresQuery } | undefined;
-  if (typeof pool?.query === "function") return (text, values) => pool.query(text, values);
-  if (typeof source === "function") {
-    // The `sql` of postgres.js and of Bun is a template tag, which cannot be called with a string.
-    const { unsafe } = source as { readonly unsafe?: PostgresQuery };
-    return typeof unsafe === "function"
-      ? (text, values) => unsafe.call(source, text, values)
-      : source;
-  }
+function queryOf(source: Source): PostgresQuery {
+  const client = source as Record<"query" | "unsafe", PostgresQuery> | undefined;
+  if (typeof client?.query === "function") return (text, values) => client.query(text, values);
+  // The `sql` of postgres.js and of Bun is a template tag, which cannot be called with a string.
+  if (typeof client?.unsafe === "function") return (text, values) => client.unsafe(text, values);
+  if (typeof source === "function") return source;
   // Report only the type, because the likely mistake is a connection string, which contains a
   // password.
   throw optionError("database", "a pool of pg, or a function (text, values)", typeof source);

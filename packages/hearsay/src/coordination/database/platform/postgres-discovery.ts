@@ -57,7 +57,7 @@ interface Registry extends Discovery {
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgresDiscovery(
-  database: PostgresQuery | { readonly query: PostgresQuery },
+  database: PostgresQuery | { readonly query: PostgresQuery } | { readonly unsafe: PostgresQuery },
   options: PostgresDiscoveryOptions = {},
 ): Discovery {
   const given = { ...options, table: options.table ?? undefined };

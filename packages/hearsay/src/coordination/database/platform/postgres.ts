@@ -33,7 +33,7 @@ import { migrationStatement } from "./postgres-schema.ts";
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgres(
-  pool: PostgresQuery | { readonly query: PostgresQuery },
+  pool: PostgresQuery | { readonly query: PostgresQuery } | { readonly unsafe: PostgresQuery },
   options: PostgresOptions = {},
 ): Database {
   const settings = POSTGRES_OPTIONS.resolve(options);
