@@ -150,7 +150,7 @@ describe("a node with discovery", () => {
     ["hangs", () => new Promise(() => {}), "an answer within 5000 ms"],
     ["gives no list", () => "a,b", 'got "a,b"'],
     ["gives a wrong entry", () => ["a,b"], 'got the entry "a,b"'],
-    ["gives a port as a host", () => ["a", "7946"], 'got the entry "7946"'],
+    ["gives a port as a host", () => ["7946"], 'got the entry "7946"'],
     ["gives too much", () => Array.from({ length: 20_000 }, () => "a"), "more than 16384"],
   ])("reports a provider that %s, and the cluster goes on", async (_, broken, expected) => {
     const cluster = new VirtualCluster();
