@@ -2,6 +2,7 @@
  * Manages the nodes of a trial, and applies the trial's commands to them.
  * @module
  */
+import { seedOf } from "../programs/ports.ts";
 import type { VirtualCluster, CommonOptions, Program } from "../programs/index.ts";
 import { changeLinks, isLinkChange } from "../scenario/link-changes.ts";
 import type { ScenarioCommand } from "../scenario/scenario-command.ts";
@@ -35,7 +36,7 @@ export class TrialNodes {
   }
 
   async form(names: readonly string[]): Promise<void> {
-    this.#seeds = names.slice(0, SEEDS);
+    this.#seeds = names.slice(0, SEEDS).map(seedOf);
     for (const name of names) this.#names.add(name);
     await this.#cluster.form(names, (name) => this.#optionsOf(name), this.#program);
   }

@@ -57,6 +57,13 @@ function keyOfSecret(secret: string): Uint8Array {
   return key;
 }
 
+const DOMAIN = ".virtual";
+
+/** Returns a seed for a node. A name such as "1" is not a valid host, so it gets a domain. */
+export function seedOf(name: string): string {
+  return splitHostPort(name) === undefined ? `${name}${DOMAIN}` : name;
+}
+
 /** Creates a resolver in which the name of each node is also the name of its host. */
 function resolverOf(fleet: Fleet): Resolver {
   return {
@@ -64,7 +71,8 @@ function resolverOf(fleet: Fleet): Resolver {
       const { host = seed, port } = splitHostPort(seed) ?? {};
       const ip = parseIp(host);
       if (ip !== undefined) return [formatAddress(ip, port ?? defaultPort) as Address];
-      const address = fleet.find(host)?.address;
+      const name = host.endsWith(DOMAIN) ? host.slice(0, -DOMAIN.length) : host;
+      const address = (fleet.find(host) ?? fleet.find(name))?.address;
       if (address !== undefined) {
         if (port === undefined) return [address];
         return [`${address.slice(0, address.lastIndexOf(":"))}:${port}` as Address];

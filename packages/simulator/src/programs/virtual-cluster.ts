@@ -44,7 +44,7 @@ import { installGlobals } from "./globals/virtual-globals.ts";
 import { caller, runAs, whileRunning } from "./callers.ts";
 import { HostedProgram } from "./hosted-program.ts";
 import { LatestNode } from "./latest-node.ts";
-import { virtualPorts } from "./ports.ts";
+import { seedOf, virtualPorts } from "./ports.ts";
 import { ProcessClock } from "./process-clock.ts";
 import { Runs } from "./runs.ts";
 import { ClusterTranscript } from "./cluster-transcript.ts";
@@ -277,7 +277,7 @@ export class VirtualCluster {
     options: CommonOptions | ((name: string) => CommonOptions) = {},
     program?: Program,
   ): Promise<{ -readonly [Place in keyof Names]: HearsayNode }> {
-    const seeds = names.slice(0, SEEDS);
+    const seeds = names.slice(0, SEEDS).map(seedOf);
     return this.run(async () => {
       const starts = names.map((name) => {
         const own = typeof options === "function" ? options(name) : options;
