@@ -4,8 +4,9 @@ import { readBackup } from "./backup-format.ts";
 const GOOD = '{"key":"a","value":1}';
 
 async function errorOf(line: string): Promise<string> {
-  const lines = Array.fromAsync(readBackup([Buffer.from(`${GOOD}\n${line}\n`)]));
-  return lines.then(String, ({ message }: Error) => message);
+  const lines = readBackup([Buffer.from(`${GOOD}\n${line}\n`)]);
+  await lines.next();
+  return lines.next().then(String, ({ message }: Error) => message);
 }
 
 test.each([
