@@ -32,3 +32,31 @@ test.for([
   }
   expect(waits[0]).toBe(waitMs);
 });
+
+test.for([
+  ["a node that stays", undefined, 15_000],
+  ["a node that may exit", 10_500, 10_500],
+  ["a node that may exit, and meets the newcomer later", 9500, 11_000],
+] as const)("when %s asks a newcomer", ([, hurriesAt, expected]) => {
+  const comparison = {
+    succession: { fingerprint: () => ({}) },
+    search: { rows: () => 1, isActive: () => false },
+  };
+  const row = { store: {}, comparison };
+  const members: number[] = [];
+  const machine = new SpareRequests({
+    stores: { get: () => row, find: () => row },
+    replicas: { hasDirectory: true, of: () => [], candidates: () => members, isNear: () => true },
+  } as never);
+  const [rng, asked] = [new Sfc32(1), [] as number[]];
+  machine.review("m", 0 as Instant);
+  for (let now = 0 as Instant; now < 20_000; now = (now + 100) as Instant) {
+    if (now === hurriesAt) machine.hurry("m", now);
+    if (now === 10_000) {
+      members.push(1);
+      machine.onSignal({ type: "peerUp", peer: 1 } as never, now);
+    }
+    machine.timeout({ now, rng, effects: { post: () => asked.push(now) } } as never);
+  }
+  expect(asked[0]).toBe(expected);
+});

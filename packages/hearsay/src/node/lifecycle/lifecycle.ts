@@ -312,6 +312,8 @@ export class Lifecycle implements ShutdownNode {
     driver.start(machine, handler);
     running.exits.name(true);
     this.#removeExitHandler = this.#ports.onExit?.(() => {
+      this.subsystems.maps?.sendBatches();
+      driver.flushAtExit();
       if (this.shutdown.unfinished === undefined)
         driver.command("membership", { type: "leaveAtExit" });
       running.exits.announceExit();
@@ -356,6 +358,7 @@ export class Lifecycle implements ShutdownNode {
       hasProgramHooks: () => shutdown.hooks.hasProgramHooks,
       runProgramHooks: () => void shutdown.hooks.endProgramHooks(),
       drain: () => calls.detached(() => shutdown.drain()),
+      handOverData: () => calls.detached(() => this.#handOverData()),
       unfinished: () => shutdown.unfinished,
       endPeriod: () => {
         const { hasNewWait, hasLastingWait } = calls.waits.endPeriod();
@@ -365,6 +368,11 @@ export class Lifecycle implements ShutdownNode {
       close,
     };
     this.#removeSignalHandlers = this.#ports.onSignal?.(managed, closeOnSignals === undefined);
+  }
+
+  #handOverData(): void {
+    if (this.running === undefined || this.shutdown.hasBegun) return;
+    this.subsystems.maps?.hurry();
   }
 
   /** Closes the node for the automatic shutdown, without a call from the program. */

@@ -1,11 +1,10 @@
 /**
  * The platform services that `createNode` uses: the ports that it shares with other entry points,
- * plus snapshot files and signal handling.
+ * plus snapshot files.
  * @module
  */
 import { SnapshotFiles } from "../../cluster/maps/platform/snapshot-files.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
-import { closeOnSignals } from "./automatic-shutdown.ts";
 import { socketPorts } from "../../runtime/platform/ports.ts";
 
 /** Returns the platform services for a node that runs on Node.js. */
@@ -13,6 +12,5 @@ export function nodePorts(): Ports {
   return {
     ...socketPorts(),
     snapshots: (directory) => new SnapshotFiles(directory),
-    onSignal: closeOnSignals,
   };
 }

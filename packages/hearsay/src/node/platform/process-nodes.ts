@@ -13,7 +13,7 @@ import type { SimulatedNodes } from "../simulated-nodes.ts";
 import { choose } from "./auto/choose.ts";
 import { withVariables } from "./auto/variables.ts";
 import { withNetworkDefaults } from "../../runtime/platform/network-defaults.ts";
-import { closeOnSignals } from "./automatic-shutdown.ts";
+import { closeOnSignals } from "../../runtime/platform/automatic-shutdown.ts";
 import { reloads } from "./development/reloads.ts";
 import { noteCall, watchForStart } from "./forgotten-start.ts";
 import { ifTaken } from "../../runtime/platform/if-taken.ts";

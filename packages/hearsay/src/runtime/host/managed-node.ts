@@ -22,6 +22,12 @@ export interface ManagedNode {
    * Transfers jobs, keys, leadership, votes and writes to other members. The node keeps serving.
    */
   drain(): void;
+  /**
+   * Hurries the replication of the node's data. Unlike `drain`, this gives nothing up, because the
+   * process may keep running. A node of an earlier copy of the library lacks this method.
+   * @internal
+   */
+  handOverData?(): void;
   /** After `drain`, names something that an exit at this moment would lose, interrupt or skip. */
   unfinished(): string | undefined;
   /** Describes the program's waits since the last call. */

@@ -7,6 +7,7 @@ import type { Ports } from "../host/clock.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { withoutOwnAliases } from "./address-families.ts";
 import { nodeAead, CountingNonces } from "./aead.ts";
+import { closeOnSignals } from "./automatic-shutdown.ts";
 import { NodeClock } from "./clock.ts";
 import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
@@ -18,6 +19,7 @@ import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
 import { toAddress } from "./socket-address.ts";
 import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
+import { TcpStream } from "./tcp-stream.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { checkUnencrypted } from "./unencrypted.ts";
 
@@ -54,7 +56,12 @@ export function socketPorts(): Ports {
     onUnencrypted: checkUnencrypted,
     unref: (onIdle) => handles.unref(onIdle),
     process: hostProcess,
-    onExit: beforeProcessExit,
+    onSignal: closeOnSignals,
+    onExit: (last) =>
+      beforeProcessExit(() => {
+        last();
+        TcpStream.flushAtExit();
+      }),
     crc32: (bytes) => zlib.crc32(bytes),
     heapBytes,
     heapUsers: HEAP_USERS,

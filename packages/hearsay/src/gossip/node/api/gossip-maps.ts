@@ -160,6 +160,16 @@ export class GossipMaps {
     }
   }
 
+  /** Sends the writes of this event-loop iteration. */
+  sendBatches(): void {
+    this.#writes.spread();
+  }
+
+  /** Copies the writes that an exit could lose. The maps stay usable. */
+  hurry(): void {
+    this.#writes.hurry(this.#open.stores.keys());
+  }
+
   /**
    * Rejects further writes, and resolves when neighbours have confirmed all maps. The promise
    * rejects if the node stops first.

@@ -139,6 +139,13 @@ export interface GossipOptions<
    * @default 8000, and up to a minute more while data is moving
    */
   readonly closeTimeoutMs?: number;
+  /**
+   * Whether SIGTERM and SIGINT close the node before they terminate the process. Set `false` if
+   * your program calls `close()` itself. With `true`, the node closes even if your program has its
+   * own signal listener, which must then exit the process.
+   * @default enabled, unless the program has its own listener
+   */
+  readonly closeOnSignals?: boolean;
 }
 
 type FilledGossipOptions = FilledWireOptions &
@@ -203,6 +210,7 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
     logger: NETWORK_ROWS.logger,
     seedRetryMs: NETWORK_ROWS.seedRetryMs,
     closeTimeoutMs: NETWORK_ROWS.closeTimeoutMs,
+    closeOnSignals: option.boolean(undefined),
     ...WIRE_OPTIONS.rows,
   },
   { needsObject: true },

@@ -123,6 +123,11 @@ export class GossipPublications {
     await this.#handedOver.wait();
   }
 
+  /** Asks a peer to fetch the unconfirmed messages now, and does not wait. */
+  hurry(): void {
+    if (this.#node.reliable.log.confirmed < this.count) this.#confirm(true);
+  }
+
   /** Called when a peer has confirmed messages, or when no peer is left. */
   onProgress(): void {
     this.#progress.resolve();

@@ -68,6 +68,7 @@ import { checkGossipOptions } from "./gossip-options.ts";
 import type { CheckedGossipOptions, GossipOptions } from "./gossip-options.ts";
 import { GossipPublications } from "./gossip-publications.ts";
 import { GossipSeeds } from "./gossip-seeds.ts";
+import { watchProcess } from "./gossip-process.ts";
 import { GossipTopics } from "./gossip-topics.ts";
 import type { GossipTopicOptions } from "./gossip-topics.ts";
 import type { RunningGossip } from "./running-gossip.ts";
@@ -145,6 +146,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   #starting: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
+  #unwatchProcess: (() => void) | undefined;
   #undecodable = 0;
 
   /** Creates a node on a custom platform. On Node.js, call `createGossip` instead. */
@@ -354,7 +356,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   close(): Promise<void> {
     return this.#calls.runClose(() => {
       refuseOptions(arguments[0]);
-      return (this.#closing ??= this.#calls.detached(() => this.#close()));
+      return this.#closeOnce(this.#options.closeTimeoutMs);
     });
   }
 
@@ -446,6 +448,15 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     });
     const publications = new GossipPublications(node, (error) => this.#warn(error));
     this.#running = { ...node, seeds, publications };
+    this.#unwatchProcess = watchProcess(node, {
+      close: (timeoutMs) => this.#closeOnce(timeoutMs),
+      sendBatches: () => this.#maps.sendBatches(),
+      handOverData: () => {
+        if (this.#closing !== undefined || this.#isStopped) return;
+        this.#maps.hurry();
+        publications.hurry();
+      },
+    });
     this.#topics.start(node);
     node.driver.start(node.machine);
     this.#maps.start(node);
@@ -510,9 +521,14 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#emitter.emit(event);
   }
 
-  async #close(): Promise<void> {
+  #closeOnce(closeTimeoutMs: number): Promise<void> {
+    return (this.#closing ??= this.#calls.detached(() => this.#close(closeTimeoutMs)));
+  }
+
+  async #close(closeTimeoutMs: number): Promise<void> {
     const endTopics = (): Promise<void> => this.#topics.end(CLOSED);
-    await closeGossip({ ...this.#closingParts(), maps: this.#maps, endTopics });
+    const options = { ...this.#options, closeTimeoutMs };
+    await closeGossip({ ...this.#closingParts(), options, maps: this.#maps, endTopics });
     await this.#stop();
   }
 
@@ -539,6 +555,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       await this.#driver?.stop();
       await this.#starting?.catch(noop);
       this.#troubles.end();
+      this.#unwatchProcess?.();
       if (this.#running !== undefined)
         this.#options.logger.info({ name: this.name }, "node stopped");
     }));

@@ -8,7 +8,7 @@ import type { ServerResponse } from "node:http";
 import net from "node:net";
 import type { Server, Socket } from "node:net";
 import { ROUND_TRIP_MS } from "../../core/kernel/index.ts";
-import { realTime } from "../../runtime/platform/real-time.ts";
+import { realTime } from "./real-time.ts";
 
 /**
  * The diagnostics channel on which Node.js publishes every request to a `node:http` or `node:https`

@@ -1,7 +1,7 @@
 /** How and when a process exits after a signal. `process` is a mock, so no real signal is sent. */
 import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { ManagedNode } from "../../runtime/host/managed-node.ts";
+import type { ManagedNode } from "../host/managed-node.ts";
 import { closeOnSignals } from "./automatic-shutdown.ts";
 import { busyNode } from "./test/busy-node.ts";
 import { HttpServers } from "./http-servers.ts";
@@ -201,6 +201,20 @@ test.each([
     expect(mock.acts).toEqual(expected);
   })();
 });
+
+test(
+  "a node that stays open hands over its data at each signal, and process.exit is not replaced",
+  mocked((mock) => {
+    const node = busyNode(() => mock.acts.push("closes"));
+    const drain = () => mock.acts.push("drains");
+    closeOnSignals({ ...node, drain, handOverData: () => mock.acts.push("hands over") }, true);
+    mock.on("SIGINT", () => {}).receive("SIGINT");
+    mock.receive("SIGINT");
+    vi.advanceTimersByTime(60_000);
+    expect(mock.acts).toEqual(["hands over", "hands over"]);
+    expect(Object.hasOwn(mock, "exit")).toBe(false);
+  }),
+);
 
 function addShared(mock: MockProcess, traits: Partial<ManagedNode> = {}): void {
   const node: ManagedNode = {

@@ -1,4 +1,4 @@
-import type { ManagedNode } from "../../../runtime/host/managed-node.ts";
+import type { ManagedNode } from "../../host/managed-node.ts";
 
 /** A node that has unfinished hooks until the test reports that it has stopped. */
 export function busyNode(close: () => void): ManagedNode {

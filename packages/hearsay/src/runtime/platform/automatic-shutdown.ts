@@ -6,7 +6,7 @@
  *             │    └─▶ HTTP servers stop ──▶ all nodes close ──▶ the signal is raised again
  *             │
  *             └─ the program has a listener
- *                  ├─ no `closeOnSignals` ──▶ the node stays open
+ *                  ├─ no `closeOnSignals` ──▶ the node hands over its data, and stays open
  *                  ├─ `closeOnSignals: true` ──▶ the node closes
  *                  └─ shared node ──▶ it drains, and closes when the process has nothing else to do
  *
@@ -15,7 +15,7 @@
  * @see docs/advanced/shutdown.md; docs/internals/lifecycle.md#draining
  * @module
  */
-import type { ManagedNode } from "../../runtime/host/managed-node.ts";
+import type { ManagedNode } from "../host/managed-node.ts";
 import { HttpServers } from "./http-servers.ts";
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
@@ -183,7 +183,8 @@ class AutomaticShutdown {
 
   #react(listening: ListeningNode): void {
     const { reaction, phase, node } = listening;
-    if (phase !== "open" || reaction === "stay") return;
+    if (phase !== "open") return;
+    if (reaction === "stay") return node.handOverData?.();
     if (reaction !== "drain") return closeOnce(listening);
     // A program that only uses adapters has no reference to its node, and exits without closing it.
     this.#replaceExit();
