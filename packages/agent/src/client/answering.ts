@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { spawn } from "node:child_process";
+import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { Environment, Terminal } from "@hearsay/terminal";
@@ -18,6 +18,7 @@ import { segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { REOPEN_MS } from "./event-source.ts";
 import { followHeld } from "./held-stream.ts";
+import { startProgram } from "./shell-parent.ts";
 
 type Request = Extract<HandlerEventJson, { type: "request" }>;
 
@@ -98,14 +99,19 @@ function inputOf({ value, bytes }: Request): Uint8Array | string {
 }
 
 function outputOf(
-  { command: [file = "", ...args], env: inherited }: Answering,
+  { command, env: inherited }: Answering,
   request: Request,
   signal: AbortSignal,
 ): Promise<Buffer> {
   const about = { HEARSAY_REQUEST_FROM: request.from, HEARSAY_REQUEST_KEY: request.key ?? "" };
   const env = { ...inherited, ...about };
   return new Promise((resolve, reject) => {
-    const child = spawn(file, args, { env, signal, stdio: ["pipe", "pipe", "inherit"] });
+    const started = startProgram(command, "pipe", { env });
+    const child = started.child as ChildProcessWithoutNullStreams;
+    signal.addEventListener("abort", () => {
+      reject(signal.reason);
+      started.terminate();
+    });
     const pieces: Buffer[] = [];
     let bytes = 0;
     child.on("error", reject);
@@ -117,7 +123,7 @@ function outputOf(
       if (bytes <= OUTPUT_BYTES) return;
       reject(new Error(`expected at most ${OUTPUT_BYTES} bytes of output, got more`));
       child.stdout.destroy();
-      child.kill();
+      started.terminate();
     };
     child.stdout.on("data", collect);
     const closed = new Promise((done) => child.on("close", done));
@@ -129,7 +135,7 @@ function outputOf(
       // would kill it with SIGPIPE.
       (child.stdout.off("data", collect).resume() as Socket).unref();
       if (status === 0) resolve(Buffer.concat(pieces));
-      else reject(new Error(`${file} exited with ${by ?? `status ${status}`}`));
+      else reject(new Error(`${command[0]} exited with ${by ?? `status ${status}`}`));
     });
   });
 }

@@ -2,7 +2,7 @@
  * Runs the program of `hearsay single` or `hearsay lock`, and terminates all of its processes
  * before the lease expires.
  *
- *     command ── lease deadlines, signals ──▶ guard ──▶ the program, in its own session
+ *     command ── lease deadlines, signals ──▶ guard ──▶ a shell and the program, in their own session
  *                                               └─ pipe ─▶ sh: starts killer.ts if the guard dies
  *
  * The guard is a separate process in its own session, because a command that is killed or paused
@@ -18,6 +18,7 @@ import { fileURLToPath } from "node:url";
 import { machineMs } from "./guard-messages.ts";
 import type { GuardOrder, GuardReport } from "./guard-messages.ts";
 import { ProgramProcesses } from "./program-processes.ts";
+import { startProgram } from "./shell-parent.ts";
 
 /**
  * No event reports the exit of a grandchild, so the guard polls. Each poll reads the whole process
@@ -92,7 +93,7 @@ function start(): void {
   if (file === "") return fail({ code: "ENOENT", message: "" });
   let child: ChildProcess;
   try {
-    child = spawn(file, args, { detached: true, stdio: "inherit" });
+    child = startProgram([file, ...args], "inherit", { detached: true }).child;
   } catch (error) {
     // Node.js emits only the most common spawn errors as events, and throws the rest.
     return fail(error as NodeJS.ErrnoException);

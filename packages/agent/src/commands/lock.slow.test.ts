@@ -7,6 +7,7 @@ import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { lacksProgram } from "../../../../scripts/gate.mjs";
 import { sees, startAgent } from "../test/agent-process.ts";
 import type { Ready } from "../test/agent-process.ts";
+import { GUARD_PID } from "../test/guard-pid.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-lock-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -15,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const PATIENT = ["--preset", "wan"];
 const STEP = `sh -c 'trap "" TERM; echo "step $$"; exec sleep 600 >/dev/null 2>&1'`;
 /** Steps that ignore SIGTERM: in a group of its own, in such a group whose parent has exited, and in a session of its own. */
-const STEPS = `exec 2>/dev/null; echo "guard $PPID $$"; timeout 600 ${STEP} & (timeout 600 ${STEP} &); setsid ${STEP} &`;
+const STEPS = `exec 2>/dev/null; echo "guard ${GUARD_PID} $$"; timeout 600 ${STEP} & (timeout 600 ${STEP} &); setsid ${STEP} &`;
 /** The kernel keeps a lock on a file until the last process that has inherited it exits. */
 const FILE_LOCK = `exec 9>"$0"; flock -n 9 || echo overlap`;
 
@@ -112,6 +113,8 @@ describe("hearsay lock", { timeout: PROCESS_TEST_MS }, () => {
       expect(command.stderr).toMatch(/^hearsay: cannot run ".*": .+ \(E[A-Z]+\)\n$/u);
     }
     expect(await lock(ready, "--", "sh", "-c", "kill -9 $$").ended).toMatchObject({ status: 137 });
+    const realTime = lock(ready, "--", "sh", "-c", "kill -35 $$");
+    if (process.platform === "linux") expect(await realTime.ended).toMatchObject({ status: 163 });
   });
 
   test("with --timeout 0 takes a free lock, and does not wait for a held one", async () => {

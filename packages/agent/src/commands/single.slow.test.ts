@@ -7,6 +7,7 @@ import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { lacksProgram } from "../../../../scripts/gate.mjs";
 import { startAgent } from "../test/agent-process.ts";
 import type { Ready } from "../test/agent-process.ts";
+import { GUARD_PID } from "../test/guard-pid.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-single-"));
 const commands: Command[] = [];
@@ -16,7 +17,7 @@ const STUBBORN = [
   "sh",
   "-c",
   `exec 9>"$0"; flock -n 9 || echo overlap; trap "" TERM
-   sleep 600 & echo "run $HEARSAY_FENCING_TOKEN $! $PPID"; wait`,
+   sleep 600 & echo "run $HEARSAY_FENCING_TOKEN $! ${GUARD_PID}"; wait`,
   join(folder, "lock"),
 ];
 

@@ -27,8 +27,8 @@ the processes in its session and their descendants. A daemon, which has its own 
 keeps running; on macOS and BSD, so does a process group whose parent has exited.
 
 Exit statuses are those of a shell: 127 if the program is not found, 126 if it cannot be executed, and 128 + n if signal
-n kills it. A real-time signal (34 to 64) gives 0, because Node.js reports it as a normal exit, and a shell in between
-would change every program's environment and process group. To get that status, run: sh -c '"$@"; exit' sh PROGRAM
+n kills it. Except on macOS, the program's parent is a shell that only waits for this status, and that leads the
+program's process group.
 
 With the preset local, a pause of 0.3 s in the agent stops the program.`,
 };

@@ -208,6 +208,19 @@ it("answers requests with the output of a program, and fails them with its statu
   expect(await run(a, ...asking, "coal")).toContain("sh exited with status 1");
 });
 
+it.runIf(process.platform === "linux")(
+  "fails a request if a real-time signal kills the program",
+  async () => {
+    const terminal = new MemoryTerminal({ PATH: process.env["PATH"] });
+    const command = ["sh", "-c", "printf half; kill -35 $$"];
+    const answering = { name: "killed", command, env: terminal.env, bodyOf: () => ({}) };
+    void runAnswering(new AgentClient(b.server.address), answering, terminal, stopper().signal);
+    await until(() => expect(terminal.stderr.text).toContain("answering requests for killed"));
+    const answer = await run(a, "request", "killed", ...PATIENTLY, "--member", "b");
+    expect(answer).toContain("sh exited with status 163");
+  },
+);
+
 it("answers when the program has ended, although its child keeps the output open", async () => {
   const terminal = new MemoryTerminal({ PATH: process.env["PATH"] });
   const command = ["sh", "-c", "sleep 600 2>/dev/null & printf $!"];
