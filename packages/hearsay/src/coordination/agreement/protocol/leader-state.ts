@@ -111,6 +111,8 @@ export interface GrantIndex {
   readonly ticksEndAt: Deadlines<string>;
   /** The earlier time from which a full ring may forget each lasting tick. */
   readonly ticksExpendableAt: Deadlines<string>;
+  /** How long an expired tick waits for another change to remove it: the shortest `ttlMs`. */
+  tickGraceMs: number;
   /** The keys of the granted jobs, and of the granted ticks that are not taken yet. */
   readonly openGrants: Set<string>;
   /** The keys of the granted locks. */

@@ -44,3 +44,21 @@ test("without ttlMs, a key outlasts 15 minutes and the replacement of both insta
     { within: "1h" },
   );
 });
+
+test.for([1, 2])(
+  "a reused key expires although it is the only key of %i instances",
+  async (size) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const nodes = await cluster.form(["a", "b"].slice(0, size));
+    const rings = nodes.map((node) => node.ring("cron"));
+    const winners = async (afterMs: number): Promise<number> => {
+      await cluster.sleep(afterMs);
+      const calls = () => Promise.all(rings.map((ring) => ring.once("clean", { ttlMs: 10_000 })));
+      return (await cluster.run(calls)).filter(Boolean).length;
+    };
+    expect(await winners(10_000)).toBe(1);
+    expect(await winners(25_000)).toBe(0);
+    expect(await winners(20_000)).toBe(1);
+    expect(await winners(45_000)).toBe(1);
+  },
+);

@@ -4,6 +4,7 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
+import { reviewBy } from "../consensus/leader-schedule.ts";
 import { isLock } from "../replicated-state.ts";
 import type { Grant, ReplicatedState, ReplicatedChange } from "../replicated-state.ts";
 import { MAX_TICKS } from "../limits.ts";
@@ -31,6 +32,11 @@ export function indexChange(step: RingStep, lead: LeaderState, change: Replicate
 /** The earliest time at which a full ring can forget a tick. */
 export function roomAt({ ticksEndAt, ticksExpendableAt }: LeaderState): Instant {
   return Math.min(ticksEndAt.next, ticksExpendableAt.next) as Instant;
+}
+
+/** The time at which expired ticks get a publication of their own, so that their keys are free. */
+export function sweepAt({ ticksEndAt, tickGraceMs }: LeaderState): Instant {
+  return later(ticksEndAt.next, tickGraceMs);
 }
 
 /**
@@ -64,4 +70,6 @@ function index(step: RingStep, lead: LeaderState, grant: Grant, trustsAge: boole
     leftMs = Math.max(leftMs, LASTING_TICK_MS - ageMs);
   }
   ticksEndAt.set(key, later(step.now, leftMs));
+  (lead as Owning<GrantIndex>).tickGraceMs = Math.min(lead.tickGraceMs, ttlMs);
+  if (step.now < sweepAt(lead)) reviewBy(lead, sweepAt(lead));
 }

@@ -31,7 +31,7 @@ import { lowestToken } from "./token-clock.ts";
 import { sendRefusal } from "./try-claims.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
 import { markAllLocksDue, markLockDue, takeDueLocks } from "./due-locks.ts";
-import { roomAt, takeOldTicks } from "./grant-index.ts";
+import { roomAt, sweepAt, takeOldTicks } from "./grant-index.ts";
 import { isExpendable, trimTicks } from "./tick-retention.ts";
 import type { RingRegistration } from "../wire.ts";
 
@@ -113,10 +113,11 @@ export function nextGrants(
     next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
     markLockDue(lead, key);
   }
-  // Expired ticks alone do not justify a publication, so that an idle ring publishes nothing.
-  if (next.changes.size + lacking === 0) return next;
-  const excess = lacking === 0 ? 0 : size + lacking - MAX_TICKS;
-  for (const key of takeOldTicks(lead, step.now, excess)) next.changes.set(key, undefined);
+  if (next.changes.size + lacking > 0 || step.now >= sweepAt(lead)) {
+    const excess = lacking === 0 ? 0 : size + lacking - MAX_TICKS;
+    for (const key of takeOldTicks(lead, step.now, excess)) next.changes.set(key, undefined);
+  }
+  reviewBy(lead, sweepAt(lead));
   return next;
 }
 

@@ -2,7 +2,7 @@
  * How a candidate becomes the leader, and how the leader publishes a replicated state.
  * @module
  */
-import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
+import { DAY_MS, Deadlines, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { forgetReleases } from "../grants/deferred-releases.ts";
 import { endDoubt } from "../grants/follower-leases.ts";
@@ -407,6 +407,7 @@ function newLead(step: RingStep, start: TermStart): LeaderState {
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
     ticksExpendableAt: new Deadlines(),
+    tickGraceMs: DAY_MS,
     openGrants: new Set(),
     heldLocks: new Set(),
     dueLocks: new Set(),

@@ -373,6 +373,7 @@ function newLead(): LeaderParts {
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
     ticksExpendableAt: new Deadlines(),
+    tickGraceMs: Infinity,
     openGrants: new Set(),
     heldLocks: new Set(),
     dueLocks: new Set(),
