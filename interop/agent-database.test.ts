@@ -18,7 +18,7 @@ test.skipIf(lacksPostgres())("agents keep maps and ticks in the database", async
   });
   const HEARSAY_DATABASE = `postgres://app:${PASSWORD}@127.0.0.1:${server.connection.port}/postgres`;
   const start = async (name: string) => {
-    const line = `agent --name ${name} --bind 127.0.0.1:0 --http 127.0.0.1:0 --durable-map ids --log-level debug --ready-json`;
+    const line = `agent --name ${name} --bind 127.0.0.1:0 --http 127.0.0.1:0 --http-open --durable-map ids --log-level debug --ready-json`;
     const agent = new Command(line.split(" "), { HEARSAY_DATABASE });
     agents.push(agent);
     await agent.shows(/\n/u);

@@ -151,6 +151,14 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     expect(await page.locator("img").count()).toBe(0);
   });
 
+  it("takes the token from the printed link, and removes it from the address", async () => {
+    const token = "a-token-of-the-test";
+    const a = await start("a", "--http-token", token);
+    await open(`http://${a.http}/#token=${token}`);
+    await says(/^This is the only member/);
+    expect(page.url()).toBe(`http://${a.http}/`);
+  });
+
   it("asks for the token of the API, keeps it for the tab, and puts it in no address", async () => {
     const token = "a-token-of-the-test";
     const a = await start("a", "--http-token", token);

@@ -44,7 +44,16 @@ test.skipIf(lacksSerf)("the command, the route and Serf's RPC each remove a vote
   });
 
   const rpc = `127.0.0.1:${await freePort()}`;
-  const own = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--rpc-addr", rpc];
+  const own = [
+    "--bind",
+    "127.0.0.1:0",
+    "--http",
+    "127.0.0.1:0",
+    "--rpc-addr",
+    rpc,
+    "--http-open",
+    "--rpc-open",
+  ];
   const agent = hearsay("agent", "--name", "agent", ...own, "--join", a.address, "--ready-json");
   const { http } = JSON.parse(await agent.firstLine()) as { http: string };
   const metrics = async (): Promise<string> => (await fetch(`http://${http}/metrics`)).text();

@@ -49,6 +49,7 @@ try {
       "agent",
       ...own,
       ...free,
+      "--secret=false",
       ...join,
     );
     if (first.address === "") Object.assign(first, JSON.parse(line));

@@ -106,7 +106,13 @@ describe.skipIf(lacksSerf)("with the files of Serf's agent", () => {
   test("of two agents with one name, the one that most members see goes on", async () => {
     const serf = started(await SerfAgent.start("serf"));
     const agent = async (port: number): Promise<HearsayCommand> => {
-      const own = ["--name=x", "--yield-name", "--preset=local", "--http=127.0.0.1:0"];
+      const own = [
+        "--name=x",
+        "--secret=false",
+        "--yield-name",
+        "--preset=local",
+        "--http=127.0.0.1:0",
+      ];
       const place = [`--bind=127.0.0.1:${port}`, `--join=${serf.address}`, "--log-level=error"];
       const command = new HearsayCommand((...line) => line, "agent", ...own, ...place);
       await until("the agent runs", 30_000, () => command.stdout.includes(`${port}`));

@@ -92,7 +92,6 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
     process = new TellingProcess("ours-2", {
       seeds: [second.address],
       tags: { role: "worker" },
-      secret: undefined,
     });
     await process.shows("started");
     await until("ours-1 lists ours-2", 5000, () => ours.member("ours-2")?.state === "alive");

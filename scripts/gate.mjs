@@ -80,10 +80,11 @@ export function promptly(ms, patienceMs = PATIENCE_MS) {
 /**
  * Options for a node on real sockets: `createNode({ ...LOOPBACK, name })`. The gate extends the
  * timeouts, because the preset `local` allows one second for a join and 200 ms for a ping, which a
- * busy machine can exceed.
+ * busy machine can exceed. The node is unencrypted, so that Serf and raw sockets can be its peers.
  */
 export const LOOPBACK = /** @type {const} */ ({
   bind: "127.0.0.1:0",
+  secret: false,
   preset: "local",
   membership: sized({ streamTimeoutMs: PATIENCE_MS, probeTimeoutMs: 500 }, {}),
 });

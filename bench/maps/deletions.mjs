@@ -43,7 +43,7 @@ async function measure(name, read, act = () => {}) {
 
 printMachine();
 const maps = { forgetAfterMs: PHASE_MS, maxBytes: 2 ** 32 };
-const node = createNode({ name: "bench", bind: "127.0.0.1:0", maps });
+const node = createNode({ name: "bench", bind: "127.0.0.1:0", secret: false, maps });
 node.on("trouble", ({ error }) => console.error(error));
 await node.start();
 const map = node.map("bench", { encoding: textEncoding, conflict });

@@ -130,7 +130,13 @@ function answersOfChild() {
   let stopWatching;
   const start = async (seeds) => {
     const maps = { maxBytes: 2 ** 32 };
-    const node = createNode({ name: `n${process.pid}`, bind: "127.0.0.1:0", seeds, maps });
+    const node = createNode({
+      name: `n${process.pid}`,
+      bind: "127.0.0.1:0",
+      secret: false,
+      seeds,
+      maps,
+    });
     await node.start();
     return node;
   };

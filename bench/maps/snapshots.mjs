@@ -31,7 +31,7 @@ async function lead(args) {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
   const size = () => statSync(join(directory, "bench.map")).size;
   const [writer, saver, loader] = [0, 1, 2].map(() => new Child(fileURLToPath(import.meta.url)));
-  const peer = createNode({ name: "peer", bind: "127.0.0.1:0" });
+  const peer = createNode({ name: "peer", bind: "127.0.0.1:0", secret: false });
   let suspicions = 0;
   peer.on("suspect", () => suspicions++);
   try {
@@ -106,7 +106,7 @@ function answersOfChild() {
   let map;
   const start = async (snapshots, snapshotEveryMs, seeds = []) => {
     const maps = { snapshots, snapshotEveryMs, maxBytes: 2 ** 32 };
-    node = createNode({ name: "bench", bind: "127.0.0.1:0", seeds, maps });
+    node = createNode({ name: "bench", bind: "127.0.0.1:0", secret: false, seeds, maps });
     node.on("trouble", ({ error }) => console.error(error));
     await node.start();
   };

@@ -120,7 +120,7 @@ function answersOfChild() {
   return {
     use,
     async start({ seeds }) {
-      node = createNode({ name: `app-${process.pid}`, bind: "127.0.0.1:0", seeds });
+      node = createNode({ name: `app-${process.pid}`, bind: "127.0.0.1:0", secret: false, seeds });
       node.on("trouble", ({ error }) => {
         if (!codes.has(error.code)) console.error(error.message.slice(0, 300));
         codes.add(error.code);

@@ -273,7 +273,12 @@ class Cluster {
     for (let i = 0; i < count; i++) {
       const name = `node-${String(this.nodes.length).padStart(5, "0")}`;
       const bind = "127.0.0.1:0";
-      const node = createNode({ name, bind, transport: this.#counted(udpTcp({ bind })) });
+      const node = createNode({
+        name,
+        bind,
+        secret: false,
+        transport: this.#counted(udpTcp({ bind })),
+      });
       node.on("join", () => this.#joined++);
       for (const type of ["fail", "leave"]) {
         node.on(type, ({ member }) => {

@@ -62,7 +62,7 @@ async function measured(kind) {
     open: () => ({ write() {}, finish() {}, abort() {} }),
     close: () => Promise.resolve(),
   };
-  const node = createNode({ name: "ann", transport });
+  const node = createNode({ name: "ann", secret: false, transport });
   await node.start();
   const packet = KINDS[kind];
   const figures = perCall(() => listener.datagram("192.0.2.7:4711", packet));

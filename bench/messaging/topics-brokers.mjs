@@ -122,7 +122,7 @@ const systems = {
     const { bytesEncoding, createNode } = await import("hearsay");
     const name = `n${process.pid}`;
     const seeds = at === undefined ? [] : [at];
-    const node = createNode({ name, bind: "127.0.0.1:0", seeds });
+    const node = createNode({ name, bind: "127.0.0.1:0", secret: false, seeds });
     await node.start();
     // Use views of the receive buffer, because the clients of both brokers also deliver views.
     const topic = node.topic(TOPIC, { encoding: { ...bytesEncoding, takesViews: true } });

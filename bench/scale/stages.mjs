@@ -97,7 +97,7 @@ export class SocketStage {
   }
 
   createNode(options) {
-    return createNode({ ...options, transport: this.#transport() });
+    return createNode({ secret: false, ...options, transport: this.#transport() });
   }
 
   forget() {}

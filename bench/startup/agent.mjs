@@ -115,6 +115,7 @@ async function startOnce() {
   const peer = createNode({
     name: "peer",
     bind,
+    secret: false,
     transport: watched(udpTcp({ bind }), (bytes) => hasPing(bytes) && pinged(performance.now())),
   });
   await peer.start();
@@ -130,7 +131,13 @@ async function startOnce() {
 
 async function startAgent(name, join) {
   const own = ["agent", "--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
-  const more = ["--ready-json", "--log-level", "warn", ...(join ? ["--join", join] : [])];
+  const more = [
+    "--secret=false",
+    "--ready-json",
+    "--log-level",
+    "warn",
+    ...(join ? ["--join", join] : []),
+  ];
   const child = spawn(process.execPath, [PROGRAM, ...own, ...more, "--http-rate", "1000000"], {
     stdio: ["ignore", "pipe", "inherit"],
   });

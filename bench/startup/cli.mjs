@@ -139,7 +139,17 @@ async function textOf(stream) {
 
 async function startAgent(name) {
   const at = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--http-rate", "1000000"];
-  const args = [PROGRAM, "agent", "--name", name, ...at, "--log-level", "warn", "--ready-json"];
+  const args = [
+    PROGRAM,
+    "agent",
+    "--name",
+    name,
+    ...at,
+    "--http-open",
+    "--log-level",
+    "warn",
+    "--ready-json",
+  ];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
   const [line] = await once(child.stdout, "data");
   return { child, ...JSON.parse(String(line)) };

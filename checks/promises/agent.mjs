@@ -26,8 +26,10 @@ import { commandOf } from "./baseline.mjs";
  */
 export async function startAgent(project, name, options = [], cwd = project.folder) {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-json"];
-  // An encrypted agent needs a token or this variable.
-  const env = { ...process.env, HEARSAY_HTTP_OPEN: "true" };
+  // An encrypted agent needs a token or the first variable. The second is an upgrade step.
+  const hasKey = options.some((flag) => /^--?(?:encrypt|keyring|secret|.*config)/u.test(flag));
+  const plain = hasKey ? {} : { HEARSAY_SECRET: "false" };
+  const env = { ...process.env, HEARSAY_HTTP_OPEN: "true", ...plain };
   const agent = new TestProcess(
     [process.execPath, commandOf(project), "agent", ...own, ...options],
     { cwd, env },

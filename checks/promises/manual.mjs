@@ -43,6 +43,8 @@ const OTHER_FIGURES = new Set(["failure-detectors.ts", "scuttlebutt.ts"]);
 const UPGRADE_STEPS = [
   // `add` needs a durable map or a policy.
   ["docs/http-api.md", "--http 127.0.0.1:7980\n", "--http 127.0.0.1:7980 --map-policy all\n"],
+  // The HTTP API of an agent without a secret needs a token.
+  ["docs/http-api.md", "--map-policy all\n", "--map-policy all --http-open\n"],
 ];
 
 /** The examples and guides import frameworks, and call commands, that only the workspace has. */

@@ -64,6 +64,8 @@ export class Story {
     this.#assertions = assertions;
     this.#options = {
       bind: "127.0.0.1:0",
+      // The upgrade step for nodes on loopback that have neither a secret nor keys.
+      secret: false,
       // The label keeps out other clusters, which may reuse a port of this cluster.
       label: randomUUID(),
       membership: TIMING,

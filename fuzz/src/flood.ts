@@ -179,7 +179,7 @@ function child(
  */
 async function startNode(name: string): Promise<HearsayNode> {
   const admit = (candidate: { readonly name: string }): boolean => MEMBERS.has(candidate.name);
-  const node = createNode({ name, bind: "127.0.0.1:0", preset: "lan", admit });
+  const node = createNode({ name, bind: "127.0.0.1:0", secret: false, preset: "lan", admit });
   await node.start();
   return node;
 }

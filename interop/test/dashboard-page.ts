@@ -42,6 +42,7 @@ export async function start(name: string, ...more: string[]): Promise<Agent> {
   const join = agents.slice(0, 1).flatMap(({ address }) => ["--join", address]);
   const own = ["--name", name, "--ready-json"];
   if (!more.includes("--bind")) own.push("--bind", "127.0.0.1:0");
+  if (!more.includes("--encrypt")) own.push("--secret", "false");
   const at = more.includes("--http") ? [] : ["--http", "127.0.0.1:0"];
   const command = new Command(["agent", ...own, ...at, ...join, ...more]);
   await command.shows(/\n/);

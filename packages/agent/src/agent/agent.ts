@@ -167,6 +167,12 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     refusal = error;
     signals.end("refused");
   });
+  // The node closes itself if a seed lacks its generated secret, even after it has become ready.
+  node.on("trouble", ({ error }) => {
+    if (error.code !== "ERR_KEY" || error.option !== "secret") return;
+    refusal = new CommandError(error.message, { cause: error });
+    signals.end("refused");
+  });
   const hasSecret = credentials.isLocal || typeof credentials.secret === "string";
   const agentKeys = new AgentKeys(node.keys, keys, settings.keyring, hasSecret);
   const eventLog = new EventLog(logger);
@@ -235,6 +241,10 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       else logger.warn("ignoring SIGHUP: the agent has no --config or --serf-config to reload");
     });
     terminal.stdout.write(readyLine(settings, node, http));
+    // Only a terminal gets the token, because other users may be able to read a log.
+    if (credentials.isTokenGenerated && terminal.stdout.isTTY === true && !settings.readyJson) {
+      terminal.stdout.write(`Dashboard: http://${http.address}/#token=${credentials.token}\n`);
+    }
     await reportReady(env, `${printable(node.name)} is up at ${node.address}`, logger);
     const why = await signals.ended;
     if (why === "refused") throw refusal;

@@ -186,7 +186,7 @@ it("--require-handshake needs encryption in both directions", async () => {
   const [flag, env] = ["--require-handshake", { HEARSAY_ENCRYPT: KEY }];
   const refusal = refused(/--require-handshake: expected a secret or keys/u);
   expect(await check([flag], env)).toEqual([0, expect.stringContaining("needs the handshake")]);
-  expect(await check([flag])).toEqual(refusal);
+  expect(await check([flag, "--secret", "false"])).toEqual(refusal);
   expect(await check([flag, "--verify-incoming", "false"], env)).toEqual(refusal);
 });
 

@@ -92,7 +92,9 @@ it("reads our own configuration, and has the warnings of a start", async () => {
   const config = { tcpOnly: true, label: "x", httpToken: "0123456789abcdef", tagsFile: "DIR/no/t" };
   const { status, stdout } = await check("--config=DIR/a.json", config, { HEARSAY_ENCRYPT: "" });
   expect(status).toBe(0);
-  expect(stdout).toMatch(/127\.0\.0\.1:7946 +TCP +gossip, not encrypted\n.*needs its token\n\n/u);
+  expect(stdout).toMatch(
+    /127\.0\.0\.1:7946 +TCP +gossip, encrypted with a generated secret\n.*needs its token\n\n/u,
+  );
   expect(stdout).toMatch(/Warnings:\n.*HEARSAY_ENCRYPT is empty.*\n.*only on loopback/u);
   expect(stdout).toMatch(/changes of tags will fail.*no --label.*SIGTERM/su);
 });

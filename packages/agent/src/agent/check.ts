@@ -6,6 +6,7 @@
  * agent that is to be replaced.
  * @module
  */
+import { randomBytes } from "node:crypto";
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { CommandError, EXIT } from "@hearsay/terminal";
@@ -68,8 +69,9 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
     // A node validates all its options when it is created, and opens nothing until it starts.
     const { database } = (await openDatabase(credentials, settings, { debug: note })) ?? {};
     const logger = { debug() {}, info() {}, warn: note, error: note };
-    // Local discovery would write its generated secret to a file.
-    const given = credentials.isLocal ? { ...credentials, secret: false as const } : credentials;
+    // The node would write its generated secret to a file.
+    const secret = credentials.isLocal ? randomBytes(32).toString("base64") : credentials.secret;
+    const given = { ...credentials, secret };
     const node = createNode({ ...nodeOptions(placed, given, file, tags), database, logger });
     try {
       openDurableMaps(node, settings);

@@ -11,7 +11,7 @@ const RPC = { rpcAddr: "127.0.0.1:7373" };
 
 function credentials(flags: Flags, env: Record<string, string> = {}) {
   return readCredentials(
-    agentSettings({ bind: "127.0.0.1", httpOpen: true, ...flags }, env),
+    agentSettings({ bind: "127.0.0.1", httpOpen: true, rpcOpen: true, ...flags }, env),
     undefined,
     env,
   );
@@ -43,7 +43,7 @@ describe("the token of the HTTP API", () => {
 });
 
 it.each<[Flags, RegExp]>([
-  [{}, /^not encrypted$/u],
+  [{}, /^encrypted with a generated secret$/u],
   [{ secret: "false" }, /^not encrypted$/u],
   [{ secret: TOKEN + TOKEN }, /^encrypted, and every connection needs the handshake$/u],
   [{ secret: TOKEN + TOKEN, requireHandshake: "false" }, /^encrypted$/u],

@@ -4,7 +4,7 @@
  *     gossip      --encrypt, --keyring or --secret
  *     Serf's RPC  --rpc-auth
  *     HTTP API    --http-token, or else --rpc-auth, because the API can do all that the RPC can
- *                 with local discovery, a generated token by default
+ *                 with the generated secret, a generated token by default
  *                 --http-app-token and --http-read-token have fewer rights
  *
  * @module
@@ -28,7 +28,7 @@ import type { SecretSource } from "../secrets/secret.ts";
 export interface Credentials extends ApiTokens {
   readonly keys: readonly string[];
   readonly secret: SecretSource["secret"];
-  /** Whether the node uses the secret that local discovery generates. */
+  /** Whether the node uses the secret that the library generates on loopback. */
   readonly isLocal: boolean;
   readonly isTokenGenerated: boolean;
   readonly databaseUrl: string | undefined;
@@ -60,10 +60,13 @@ export function readCredentials(
       `--serf-config: ${file.path} contains no .json file, so the agent would start without a key; add the files, or remove the option`,
     );
   }
-  const isLocal = !hasKey && secret === undefined && discoversLocally(settings);
+  const isSerfs = file?.node !== undefined;
+  // Serf does not encrypt without a key, and has no local discovery.
+  const mayGenerate = isSerfs ? discoversLocally(settings) : isLoopback(settings.bind.host);
+  const isLocal = !hasKey && secret === undefined && mayGenerate;
   const isTokenGenerated = isLocal && tokens.token === undefined && !settings.httpOpen;
   const token = isTokenGenerated ? randomBytes(24).toString("base64url") : tokens.token;
-  const [hasToken, isSerfs] = [token !== undefined, file?.node !== undefined];
+  const hasToken = token !== undefined;
   const warnings = [
     ...variableWarnings(env, settings),
     ...checkOpenPorts(settings, { hasKey: hasKey || isLocal, hasToken, isSerfs }),
@@ -82,14 +85,16 @@ export function readCredentials(
     isLocal,
     isTokenGenerated,
     encryption: isLocal
-      ? LOCAL_ENCRYPTION
+      ? generatedEncryption(settings)
       : encryptionOf(settings, hasKey, typeof secret === "string"),
     warnings,
   };
 }
 
-const LOCAL_ENCRYPTION =
-  "encrypted with a generated secret, unless the application already runs without a secret";
+function generatedEncryption(settings: AgentSettings): string {
+  const exception = ", unless the application already runs without a secret";
+  return `encrypted with a generated secret${discoversLocally(settings) ? exception : ""}`;
+}
 
 function discoversLocally({
   bind,

@@ -6,7 +6,7 @@ import { nodeOptions } from "./node-options.ts";
 function optionsOf(flags: Flags) {
   const file = agentConfig(flags, {});
   const settings = agentSettings(flags, {}, file);
-  return nodeOptions(settings, { keys: [], secret: undefined }, file, undefined);
+  return nodeOptions(settings, { keys: [], secret: undefined, isLocal: false }, file, undefined);
 }
 
 it("tries a seed on the agent's own port only with Serf's flags", () => {

@@ -4,7 +4,7 @@
  */
 import type { NodeOptions } from "hearsay";
 import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
-import { formatHostPort } from "../configuration/host-port.ts";
+import { formatHostPort, isLoopback } from "../configuration/host-port.ts";
 import { matchPattern } from "../serf/match-pattern.ts";
 import type { Credentials } from "./credentials.ts";
 
@@ -22,13 +22,16 @@ const MESSAGES_PER_COMPARISON = 65_535;
 /** @param settings the settings, with host names already resolved to IP addresses */
 export function nodeOptions(
   settings: AgentSettings,
-  { keys, secret }: Pick<Credentials, "keys" | "secret">,
+  { keys, secret, isLocal }: Pick<Credentials, "keys" | "secret" | "isLocal">,
   file: AgentConfig | undefined,
   savedTags: Readonly<Record<string, string>> | undefined,
 ): NodeOptions {
   const { name, bind, advertise, join, tag, preset, cluster, label, allow, compress, tcpOnly } =
     settings;
   const { applicationVersions, verifyIncoming = true, verifyOutgoing = true } = settings;
+  // `checkOpenPorts` has already decided whether gossip may be plain. With discovery on the
+  // network, the node requires a secret also of an agent that has Serf's flags.
+  const needsSecret = keys.length === 0 && usesDiscovery(settings) && !isLoopback(bind.host);
   return {
     name,
     bind: formatHostPort(bind),
@@ -61,9 +64,7 @@ export function nodeOptions(
       ...file?.node?.membership,
       ...(settings.watches === false && { watches: false }),
     },
-    // `checkOpenPorts` has already decided whether gossip may be plain. With discovery, the node
-    // requires a secret also of an agent that has Serf's flags.
-    secret: secret ?? (keys.length === 0 && usesDiscovery(settings) ? undefined : false),
+    secret: secret ?? (isLocal || needsSecret ? undefined : false),
     ...(settings.requireHandshake !== undefined && { requireHandshake: settings.requireHandshake }),
     ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
     ...(cluster !== undefined && { cluster }),

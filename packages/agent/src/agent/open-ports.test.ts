@@ -40,6 +40,7 @@ it.each([
   ["--encrypt KEY --http-token TOKEN RPC", "--rpc-open"],
   ["--secret SECRET --http-open RPC", "--rpc-open"],
   ["--discovery local RPC", "--rpc-open"],
+  ["--bind 127.0.0.1 RPC", "--rpc-open"],
   ["--discovery local --bind 0.0.0.0", "--secret false"],
 ])("an agent with %s starts only with a credential or %s", async (line, remedy) => {
   const refused = await check(line);
@@ -73,4 +74,11 @@ it.each([
   expect(status).toBe(0);
   expect(stdout).toContain("0.0.0.0:7946");
   expect(stdout).toMatch(warning);
+});
+
+it.each([
+  ["--bind 127.0.0.1", /gossip, encrypted with a generated secret\n.*needs its token/u],
+  ["-bind=127.0.0.1", /gossip, not encrypted\n.*needs no key/u],
+])("on loopback, only Serf's flags leave the ports open: %s", async (line, ports) => {
+  expect((await check(line)).stdout).toMatch(ports);
 });

@@ -13,7 +13,7 @@ import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { formatHostPort, isLoopback } from "../configuration/host-port.ts";
 
 export interface Protection {
-  /** Whether the cluster has a secret or keys. */
+  /** Whether the cluster has a secret, even a generated one, or keys. */
   readonly hasKey: boolean;
   readonly hasToken: boolean;
   /** Whether the agent has Serf's flags or files. */
@@ -25,16 +25,10 @@ export interface Protection {
  * @throws UsageError
  */
 export function checkOpenPorts(settings: AgentSettings, protection: Protection): string[] {
-  const { isSerfs } = protection;
-  const hasKey = protection.hasKey || getsLocalSecret(settings);
+  const { hasKey, isSerfs } = protection;
   const problems = hasKey ? ofClientPorts(settings, protection) : ofGossip(settings, protection);
   if (problems.length > 0 && !isSerfs) throw refusal(problems);
-  return [...problems.map((problem) => `${problem} (ERR_KEY)`), ...notices(settings, protection)];
-}
-
-/** With local discovery, the node takes the secret that the machine's processes have generated. */
-function getsLocalSecret({ discovery, bind, secret }: AgentSettings): boolean {
-  return ["local", "auto"].includes(discovery ?? "") && isLoopback(bind.host) && secret !== "false";
+  return [...problems.map((problem) => `${problem} (ERR_KEY)`), ...notices(settings)];
 }
 
 function ofGossip({ bind, secret }: AgentSettings, { isSerfs }: Protection): string[] {
@@ -66,11 +60,11 @@ function ofClientPorts(settings: AgentSettings, { hasToken, isSerfs }: Protectio
   return problems;
 }
 
-function notices(settings: AgentSettings, { hasKey }: Protection): string[] {
-  const { isBare, verifyIncoming = true, verifyOutgoing = true } = settings;
-  if (isBare === true && !hasKey) {
+function notices(settings: AgentSettings): string[] {
+  const { isBare, discovery, verifyIncoming = true, verifyOutgoing = true } = settings;
+  if (isBare === true && discovery === undefined) {
     return [
-      "the agent has no secret, so it listens only on loopback, where every user of this machine can join it; to serve a network, add --secret-file FILE, or --secret false if you trust that network (HEARSAY_LOOPBACK)",
+      "the agent has no secret, so it listens only on loopback, where only this user's processes can join it; to serve a network, add --secret-file FILE, or --secret false if you trust that network (HEARSAY_LOOPBACK)",
     ];
   }
   if (verifyIncoming && verifyOutgoing) return [];

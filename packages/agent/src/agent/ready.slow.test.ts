@@ -27,7 +27,7 @@ it(
   "an agent whose seed is a gossip node refuses writes",
   { timeout: PROCESS_TEST_MS },
   async () => {
-    const gossip = createGossip({ bind: "127.0.0.1:0" });
+    const gossip = createGossip({ bind: "127.0.0.1:0", secret: false });
     onTestFinished(() => gossip.stop());
     await gossip.start();
     const [a, b] = await Promise.all([startAgent("a"), startAgent("b", "--join", gossip.address)]);

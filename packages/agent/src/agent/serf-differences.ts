@@ -49,7 +49,7 @@ function ofPorts(settings: AgentSettings, { token }: Credentials): Row[] {
   ];
 }
 
-function ofCluster(settings: AgentSettings, { secret }: Credentials): Row[] {
+function ofCluster(settings: AgentSettings, { secret, isLocal }: Credentials): Row[] {
   const { applicationVersions, label, tcpOnly, cluster, compress, maxPacketBytes } = settings;
   const apart = "Serf's agents cannot be members of this cluster";
   return [
@@ -59,6 +59,7 @@ function ofCluster(settings: AgentSettings, { secret }: Credentials): Row[] {
     ],
     [label !== undefined, `${apart}: they have no --label.`],
     [typeof secret === "string", "Serf's agents have no --secret; share a key with --encrypt."],
+    [isLocal, `${apart}: they lack the generated secret, which --secret false turns off.`],
     [tcpOnly, "The agent uses no UDP, and Serf's agents gossip by UDP."],
     [
       true,

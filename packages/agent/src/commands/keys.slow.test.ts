@@ -122,7 +122,7 @@ describe("two encrypted agents", () => {
   );
 
   it("go over to encryption while they run", { timeout: PROCESS_TEST_MS }, async () => {
-    const a = await startAgent("a", "");
+    const a = await startAgent("a", "", "--secret", "false");
     const strict = await startAgent("s", NEW);
     const refused = new Command(["join", a.address, "--http", strict.http]);
     expect((await refused.ended).status).toBe(1);

@@ -18,6 +18,7 @@ const BATCH = 25;
 const node = createNode({
   name: "self",
   bind: "127.0.0.1:0",
+  secret: false,
   // With last calls, the node would verify each death for a probe interval.
   membership: { probeIntervalMs: HOUR_MS, pushPullIntervalMs: HOUR_MS, lastCall: false },
 });

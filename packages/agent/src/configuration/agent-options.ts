@@ -129,7 +129,7 @@ export const AGENT_OPTIONS = [
     flags: "--secret <text>",
     variable: "HEARSAY_SECRET",
     description:
-      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; an address other than loopback needs a secret, keys, or false for a trusted network; prefer the variable",
+      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; an address other than loopback needs a secret, keys, or false for a trusted network; on loopback, the default is a secret that is generated for this user; prefer the variable",
     secret: true,
   },
   {

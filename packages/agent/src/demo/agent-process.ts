@@ -53,7 +53,9 @@ export class AgentProcess {
     const seeds = join.flatMap((address) => ["--join", address]);
     const own = ["--name", name, "--bind", bind, "--http", "127.0.0.1:0", "--ready-json"];
     const timing = ["--preset", "local", "--log-level", "warn"];
-    this.#child = spawn(process.execPath, [PROGRAM, "agent", ...own, ...timing, ...seeds], {
+    // The demo's transport cannot use the generated secret, and its cluster holds only sample data.
+    const args = [PROGRAM, "agent", ...own, "--secret", "false", ...timing, ...seeds];
+    this.#child = spawn(process.execPath, args, {
       // The agent gets its own session, so that Ctrl-C reaches only the demo, which then shuts
       // everything down in order.
       detached: true,

@@ -67,7 +67,7 @@ export function invitation(address: string, http: string): readonly string[] {
     `Join this cluster from another ${terminal}, in the same folder:`,
     "",
     `  npx hearsay agent --name me --bind 127.0.0.1:7950 --http 127.0.0.1:7990 ${continuation}`,
-    `    --preset local --join ${address}`,
+    `    --secret false --preset local --join ${address}`,
     "",
     "List the members as the new agent sees them, and as an agent of the demo does:",
     "",

@@ -6,7 +6,7 @@ import { PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
 import { createNode } from "hearsay";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCommand } from "../cli.ts";
-import { startAgent } from "../test/agent-process.ts";
+import { startBareAgent } from "../test/agent-process.ts";
 import { readLocalToken } from "./local-token.ts";
 
 test.skipIf(process.platform === "win32")(
@@ -22,7 +22,7 @@ test.skipIf(process.platform === "win32")(
       rmSync(temporary, { recursive: true });
     });
     await node.start();
-    const { agent, ready } = await startAgent("a", "--cluster", "shop", "--discovery", "local");
+    const { agent, ready } = await startBareAgent("a", "--cluster", "shop", "--discovery", "local");
     await until(async () => {
       const terminal = new MemoryTerminal({ HEARSAY_HTTP: ready.http });
       await runCommand(["members"], terminal);
@@ -38,5 +38,31 @@ test.skipIf(process.platform === "win32")(
     agent.child.kill("SIGTERM");
     expect(await agent.ended).toMatchObject({ status: 0 });
     expect(readdirSync(folder).filter((name) => name.startsWith("token"))).toEqual([]);
+  },
+);
+
+test.skipIf(process.platform === "win32")(
+  "bare agents need no set-up, and serve only their own user",
+  { timeout: PROCESS_TEST_MS },
+  async () => {
+    const temporary = mkdtempSync(join(tmpdir(), "hearsay-bare-"));
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      rmSync(temporary, { recursive: true });
+    });
+    vi.stubEnv("TMPDIR", temporary);
+    const { ready } = await startBareAgent("a");
+    await startBareAgent("b", "--join", ready.address);
+    await until(async () => {
+      const terminal = new MemoryTerminal({ HEARSAY_HTTP: ready.http });
+      await runCommand(["members"], terminal);
+      expect(terminal.stdout.text).toMatch(/^b .*alive/mu);
+    });
+    expect((await fetch(`http://${ready.http}/v1/members`)).status).toBe(401);
+
+    vi.stubEnv("TMPDIR", join(temporary, "sidecar"));
+    const { agent } = await startBareAgent("sidecar", "--join", ready.address);
+    expect(await agent.ended).toMatchObject({ status: 1 });
+    expect(agent.stderr).toMatch(/^hearsay: .*cannot join.*HEARSAY_SECRET to false/mu);
   },
 );

@@ -1,5 +1,5 @@
 /**
- * The token of an agent with local discovery, which needs no set-up. The agent generates the token
+ * The token of an agent with the generated secret, which needs no set-up. The agent generates the token
  * at each start, and commands of the same user read it from the private folder of local discovery:
  *
  *     TMPDIR/hearsay-UID/token-HOST-PORT

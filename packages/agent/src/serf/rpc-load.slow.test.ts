@@ -31,6 +31,7 @@ const peers = createSocket("udp4");
 const node = createNode({
   name: "self",
   bind: "127.0.0.1:0",
+  secret: false,
   serf: { matchPattern },
   membership: { probeIntervalMs: HOUR_MS, pushPullIntervalMs: HOUR_MS },
 });

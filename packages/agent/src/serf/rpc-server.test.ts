@@ -18,7 +18,7 @@ const events = new ClusterEvents();
 const sockets: Socket[] = [];
 
 beforeAll(async () => {
-  node = createNode({ name: "a", bind: "127.0.0.1:0" });
+  node = createNode({ name: "a", bind: "127.0.0.1:0", secret: false });
   events.follow(node);
   await node.start();
   const eventHandlers = { scripts: new Map([["user:deploy", "./deploy.sh"]]) };
@@ -151,7 +151,7 @@ test.each(["127.0.0.1", "localhost"])(
 );
 
 test("what a client follows ends with it, even if it went before it was answered", async () => {
-  const other = createNode({ name: "b", bind: "127.0.0.1:0" });
+  const other = createNode({ name: "b", bind: "127.0.0.1:0", secret: false });
   await other.start();
   const unfollow = vi.fn<() => void>();
   const follow = vi.spyOn(logs, "follow").mockReturnValue(unfollow);

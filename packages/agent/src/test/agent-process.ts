@@ -10,11 +10,21 @@ export interface Ready {
   readonly pid: number;
 }
 
-/** With the preset `lan`. A test that waits for a death passes `--preset local`. */
-export async function startAgent(
-  name: string,
-  ...more: string[]
-): Promise<{ agent: Command; ready: Ready }> {
+interface Started {
+  readonly agent: Command;
+  readonly ready: Ready;
+}
+
+/**
+ * Unencrypted and without a token, with the preset `lan`. A test that waits for a death passes
+ * `--preset local`.
+ */
+export function startAgent(name: string, ...more: string[]): Promise<Started> {
+  return startBareAgent(name, "--secret", "false", ...more);
+}
+
+/** With the generated secret and token. */
+export async function startBareAgent(name: string, ...more: string[]): Promise<Started> {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
   const agent = new Command(["agent", ...own, "--ready-json", ...more]);
   return { agent, ready: JSON.parse(await agent.killedBy(onTestFinished).firstLine()) };

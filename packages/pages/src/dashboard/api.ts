@@ -3,7 +3,7 @@
  * the page works under a path prefix.
  *
  * If the API requires a token, the page prompts for the token and keeps it until the tab is closed.
- * The token never appears in a URL.
+ * No request has the token in its URL.
  * @module
  */
 import { bearerOf } from "../../../agent/src/secrets/bearer.ts";
@@ -33,6 +33,18 @@ export function askAgent(name: string): void {
 export async function signIn(token: string): Promise<void> {
   await askJson("v1/self", { token });
   sessionStorage.setItem(TOKEN, token);
+}
+
+/**
+ * Takes the token from the link that an agent prints, and removes it from the address bar.
+ * @returns whether the address had a token
+ */
+export function takeLinkedToken(): boolean {
+  const [, token] = /^#token=([\w-]+)$/u.exec(location.hash) ?? [];
+  if (token === undefined) return false;
+  sessionStorage.setItem(TOKEN, token);
+  history.replaceState(null, "", location.pathname + location.search);
+  return true;
 }
 
 export function hasToken(): boolean {

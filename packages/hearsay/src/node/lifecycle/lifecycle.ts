@@ -206,6 +206,24 @@ export class Lifecycle implements ShutdownNode {
     return this.#joins.size === 0 ? undefined : Promise.allSettled(this.#joins);
   }
 
+  /**
+   * Closes a node whose generated secret keeps it out of the cluster that its seeds or discovery
+   * name. It would otherwise become ready alone, and run jobs beside that cluster.
+   */
+  async #joinSeeds(addresses: readonly Address[]): Promise<JoinResult> {
+    const result = await this.#exchange(addresses);
+    const mismatch = this.#ports.generatedSecret?.mismatch;
+    const stranger = result.failed.find(({ reason }) => reason === "undecryptable");
+    if (mismatch === undefined || stranger === undefined || this.shutdown.hasBegun) return result;
+    const hasCluster = (this.subsystems.readiness.by ?? "alone") !== "alone";
+    if (hasCluster || this.#running === undefined || knowsOthers(this.#running.membership)) {
+      return result;
+    }
+    const message = `this node closes, because it cannot join ${stranger.address}: ${mismatch}`;
+    this.#refuse(new HearsayError("ERR_KEY", message, { option: "secret" }));
+    return result;
+  }
+
   async #exchange(addresses: readonly Address[]): Promise<JoinResult> {
     if (addresses.length === 0) return { contacted: [], failed: [] };
     const result = await this.request<JoinResult>("membership", (id) => ({
@@ -213,12 +231,14 @@ export class Lifecycle implements ShutdownNode {
       addresses,
       id,
     }));
-    const withCode = (failure: JoinResult["failed"][number]): typeof failure => {
+    const withDetail = (failure: JoinResult["failed"][number]): typeof failure => {
+      const mismatch = this.#ports.generatedSecret?.mismatch;
+      if (failure.reason === "undecryptable" && mismatch) return { ...failure, detail: mismatch };
       const code = this.#running?.driver.dialErrorOf(failure.address as Address);
       if (failure.reason !== "timedOut" || code === undefined) return failure;
       return { ...failure, detail: `unreachable (${code})` };
     };
-    return { ...result, failed: result.failed.map(withCode) };
+    return { ...result, failed: result.failed.map(withDetail) };
   }
 
   describe(): string {
@@ -280,12 +300,13 @@ export class Lifecycle implements ShutdownNode {
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
       checkBound(this.#options, this.#ports, bound);
+      this.#ports.generatedSecret?.keepUntil(this.#released.signal);
       const { readiness } = this.subsystems;
       const host = {
         readiness,
         troubles: this.#troubles,
         signal: this.#released.signal,
-        exchange: this.#exchange.bind(this),
+        exchange: this.#joinSeeds.bind(this),
         checkList: own?.checkList,
       };
       const options = { ...this.#options, ...own };
@@ -427,11 +448,15 @@ export class Lifecycle implements ShutdownNode {
     const { readiness } = this.subsystems;
     if (!readiness.isWaiting || this.#running === undefined) return;
     const error = this.#clusterNames?.refusal(member, this.#running.membership);
-    if (error === undefined) return;
-    readiness.close(error);
+    if (error !== undefined) this.#refuse(error);
+  }
+
+  /** Closes a node that must not act in its cluster. */
+  #refuse(error: HearsayError): void {
+    this.subsystems.readiness.close(error);
     this.#stopReason = `: ${error.message}`;
     this.warn(error);
-    // The machine is still handling the input that has caused this event.
+    // The machine may still be handling the input that has caused this event.
     void Promise.resolve().then(() => this.#close(this.#options.closeTimeoutMs));
   }
 

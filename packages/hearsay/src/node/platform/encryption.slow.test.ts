@@ -201,7 +201,7 @@ describe("options", () => {
   });
 
   test("keys of a node that does not encrypt: none to list, none to change", () => {
-    const { keys } = createNode({ name: "x" });
+    const { keys } = createNode({ ...LOOPBACK, name: "x" });
     expect(keys.list()).toEqual([]);
     for (const verb of ["install", "use", "remove"] as const) {
       expect(() => keys[verb](key(1))).toThrow(expect.objectContaining({ code: "ERR_KEY" }));

@@ -258,7 +258,7 @@ describe("a map", () => {
     const a = await start("a", { snapshots: directory });
     await until(() => expect(readdirSync(directory)).not.toEqual([]));
     const maps = { snapshots: directory };
-    const b = createNode({ name: "b", bind: "127.0.0.1:0", seeds: [a.address!], maps });
+    const b = createNode({ name: "b", ...LOOPBACK, seeds: [a.address!], maps });
     nodes.push(b);
     b.on("trouble", () => {});
     await b.start();

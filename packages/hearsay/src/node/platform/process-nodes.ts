@@ -12,6 +12,7 @@ import type { Ports } from "../../runtime/host/clock.ts";
 import type { SimulatedNodes } from "../simulated-nodes.ts";
 import { choose } from "./auto/choose.ts";
 import { withVariables } from "./auto/variables.ts";
+import { withLoopbackSecret } from "../../runtime/platform/loopback-secret.ts";
 import { withNetworkDefaults } from "../../runtime/platform/network-defaults.ts";
 import { closeOnSignals } from "../../runtime/platform/automatic-shutdown.ts";
 import { reloads } from "./development/reloads.ts";
@@ -120,7 +121,7 @@ export function newNode(
 ): HearsayNode {
   if (joinsOnlySeeds(given)) {
     const named = withVariables(given as NodeOptions<never>, VARIABLES) as NodeOptions;
-    return construct(withNetworkDefaults(named), ports);
+    return construct(...withLoopbackSecret(withNetworkDefaults(named), ports));
   }
   const launch = { env: VARIABLES, script: process.argv[1], cwd: process.cwd() };
   const { options, choice, mayMove } = choose(given, launch);
@@ -128,7 +129,8 @@ export function newNode(
     const at = (chosen: number) => ports.transport(host, chosen, tcpOnly);
     return mayMove && port !== 0 ? ifTaken(at(port), () => at(0)) : at(port);
   };
-  const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
+  const complete = withNetworkDefaults(options);
+  const node = construct(...withLoopbackSecret(complete, { ...ports, choice, transport }));
   warnOfEarlierTestFile(globals[DEFAULT_NODE]);
   if (globals[DEFAULT_NODE] === undefined || globals[DEFAULT_NODE] === replaced) makeDefault(node);
   return node;

@@ -43,7 +43,8 @@ test("a node on loopback starts although every probe is refused", async () => {
 
 test("a refused folder of local discovery names the permission flags", async () => {
   vi.spyOn(fs, "mkdirSync").mockImplementation(refuse);
-  const node = createNode({ discovery: "local" });
+  expect(() => createNode({ discovery: "local" })).toThrow("--allow-fs-write");
+  const node = createNode({ discovery: "local", secret: false });
   onTestFinished(() => node.stop());
   const trouble = new Promise((resolve) =>
     node.on("trouble", ({ error }) => resolve(error.message)),
@@ -70,7 +71,7 @@ test.each([
   const options = { name: "a", bind: "127.0.0.1:0" };
   const secret = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
   await expect(start({ ...options, secret })).rejects.toMatchObject(lack(words));
-  expect(await start(options)).toContain("does not encrypt");
+  expect(await start({ ...options, secret: false })).toContain("does not encrypt");
 });
 
 test("a disabled fsync causes one warning, and a failed fsync fails the write", async () => {

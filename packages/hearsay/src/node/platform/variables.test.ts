@@ -74,7 +74,7 @@ test("a variable that may not be read counts as unset", () => {
     throw new Error(`Requires env access to "${name}"`);
   };
   vi.stubGlobal("process", Object.create(process, { env: { value: new Proxy({}, { get }) } }));
-  const node = created({ ...LOOPBACK, name: "a" });
+  const node = created({ name: "a", bind: "0.0.0.0:0" });
   createGossip({ bind: "127.0.0.1:0" });
   vi.unstubAllGlobals();
   expect(node.describe()).toContain(", encrypts,");

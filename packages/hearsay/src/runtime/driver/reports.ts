@@ -12,12 +12,12 @@ import type { CheckedNetworkOptions } from "../options/network-options.ts";
 
 /** @throws HearsayError `ERR_KEY` if the host requires a secret at this address */
 export function checkBound(
-  { logger, transport, wire }: Pick<CheckedNetworkOptions, "logger" | "transport" | "wire">,
+  { transport, wire }: Pick<CheckedNetworkOptions, "transport" | "wire">,
   ports: Ports,
   bound: Address,
 ): void {
   if (wire.encryption !== undefined || wire.refusesSecret === true) return;
-  ports.onUnencrypted?.({ bound, hasOwnTransport: transport !== undefined, logger });
+  ports.onUnencrypted?.({ bound, transport });
 }
 
 export function reportStart(

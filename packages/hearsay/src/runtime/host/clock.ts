@@ -119,9 +119,8 @@ export const SILENT: Logger = { debug: noop, info: noop, warn: noop, error: noop
 /** A node that has bound its address, and has no secret, no keys and no `secret: false`. */
 export interface UnencryptedNode {
   readonly bound: Address;
-  /** Whether the program has given the option `transport`. */
-  readonly hasOwnTransport: boolean;
-  readonly logger: Logger;
+  /** The option `transport`. */
+  readonly transport: Transport | undefined;
 }
 
 /**
@@ -248,6 +247,13 @@ export interface Ports {
   readonly keyOfSecret?: (secret: string) => Uint8Array;
   /** Lets the host refuse, by throwing, a node whose traffic is not encrypted. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
+  /** Set if the host has generated the node's secret, which peers may be unable to read. @internal */
+  readonly generatedSecret?: {
+    /** Describes a peer that has another secret, and gives the remedy. */
+    readonly mismatch: string;
+    /** Keeps the secret available to new processes. */
+    readonly keepUntil: (signal: AbortSignalLike) => void;
+  };
   /**
    * Why the host has chosen the node's `discovery`.
    * @internal

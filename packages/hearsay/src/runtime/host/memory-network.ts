@@ -137,6 +137,7 @@ class Fabric {
 }
 
 class MemoryTransport implements Transport {
+  readonly isInMemory = true;
   readonly #fabric: Fabric;
   readonly ends = new Set<MemoryEnd>();
   /** The address to bind to. After `bind`, it has the actual port. */

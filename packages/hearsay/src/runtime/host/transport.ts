@@ -161,6 +161,8 @@ export interface StreamTransport {
  * transport.
  */
 export interface Transport {
+  /** Whether only this process can reach the transport, whatever its address. @internal */
+  readonly isInMemory?: boolean;
   /** Opens the sockets, and resolves with the address at which other nodes can reach them. */
   bind(listener: TransportListener): Promise<Address>;
   /** Sends a datagram, best effort. */

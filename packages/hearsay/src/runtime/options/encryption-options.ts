@@ -46,7 +46,7 @@ export interface WireOptions {
    * A random string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
    * other processes out of the cluster. To rotate it, use `new,old`. `false` says that you trust
    * the network. A node that has no secret, no keys and no `secret: false` listens only on
-   * loopback, and throws `ERR_KEY` if its other options need the network.
+   * loopback, with a secret that is generated for its user, and throws `ERR_KEY` if its other options need the network.
    * @default `HEARSAY_SECRET`, or the file that `HEARSAY_SECRET_FILE` names
    */
   readonly secret?: string | false | undefined;

@@ -8,6 +8,7 @@ import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
 import { MemoryNetwork } from "../host/memory-network.ts";
 import { withNetworkDefaults } from "./network-defaults.ts";
+import { udpTcp } from "./udp-tcp.ts";
 
 const SECRET = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
 const PERMISSIONS = [
@@ -69,13 +70,9 @@ describe.each([
     expect(warnings).toHaveLength(1);
   });
 
-  test("on a loopback address of its choice, logs that it has no secret", async () => {
-    const info = vi.fn<Logger["info"]>();
-    const node = create({ transport: inMemory("127.0.0.1:7946"), logger: { ...SILENT, info } });
-    await node.start();
-    await node.stop();
-    expect(info).toHaveBeenCalledWith(expect.anything(), expect.stringContaining("no secret"));
-    expect(warnings).toEqual([]);
+  test("refuses a custom transport on loopback", async () => {
+    const node = create({ transport: udpTcp({ bind: "127.0.0.1:0" }) });
+    await expect(node.start()).rejects.toMatchObject(REFUSAL);
   });
 
   test("refuses a custom transport on the network, and releases its address", async () => {
@@ -90,8 +87,8 @@ describe.each([
     }
   });
 
-  test("needs no secret at a fictitious address", async () => {
-    const node = create({ transport: inMemory("203.0.113.77:7946") });
+  test.each(["203.0.113.77:7946", "127.0.0.1:0"])("needs no secret in memory at %s", async (at) => {
+    const node = create({ transport: inMemory(at) });
     await node.start();
     await node.stop();
     expect(warnings).toEqual([]);

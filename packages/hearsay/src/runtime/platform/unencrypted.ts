@@ -27,7 +27,7 @@ export function missingSecret(why: string, localHint: string = LOOPBACK_HINT): H
 /** Warns, because the node may be the first seed of a cluster, which other machines must reach. */
 export function warnOfLoopback(bind: string, logger: Logger | undefined): void {
   const code = "HEARSAY_LOOPBACK";
-  const message = `the node has no secret, so it listens only on ${bind}, unencrypted, and other machines cannot reach it. ${REMEDY}; for this machine alone, ${LOOPBACK_HINT}`;
+  const message = `the node has no secret, so it listens only on ${bind}, and other machines cannot reach it. ${REMEDY}; for this machine alone, ${LOOPBACK_HINT}`;
   const emit = (): void => process.emitWarning(message, { type: "HearsayWarning", code });
   if (typeof logger?.warn !== "function") return emit();
   const guarded = new GuardedLogger(logger);
@@ -36,17 +36,21 @@ export function warnOfLoopback(bind: string, logger: Logger | undefined): void {
 }
 
 /**
- * Runs before the node reads any input. The address of a custom transport is not known earlier.
+ * Runs before the node reads any input. The address of a custom transport is not known earlier, so
+ * such a node cannot get the generated secret.
  * @throws HearsayError `ERR_KEY`
  */
-export function checkUnencrypted({ bound, hasOwnTransport, logger }: UnencryptedNode): void {
+export function checkUnencrypted({ bound, transport }: UnencryptedNode): void {
   if (isLoopback(bound)) {
-    logger.info({ bound }, "the node has no secret, so any user of this machine can join it");
-    return;
+    // Loopback is the default address of a `MemoryNetwork`.
+    if (transport?.isInMemory === true) return;
+    const expected = "a secret, for a node with a custom transport";
+    const message = `secret: expected ${expected}, got none. Its transport listens on ${bound}, which every user of this machine can reach. ${REMEDY}`;
+    throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
   }
   // A custom transport may be an in-memory network, whose addresses are fictitious.
-  if (hasOwnTransport && !isOnThisMachine(bound)) return;
-  throw missingSecret(`Its transport listens on ${bound}`, "bind the transport to 127.0.0.1");
+  if (transport !== undefined && !isOnThisMachine(bound)) return;
+  throw missingSecret(`Its transport listens on ${bound}`, "remove the option `transport`");
 }
 
 function isOnThisMachine(bound: Address): boolean {

@@ -154,8 +154,10 @@ export class GossipSeeds {
   }
 
   #explain(failed: readonly SeedFailure[]): Promise<Failures> {
-    const { driver, inquire } = this.#node;
+    const { driver, inquire, ports } = this.#node;
     const explained = failed.map(async ({ address, reason }) => {
+      const mismatch = reason === "undecryptable" ? ports.generatedSecret?.mismatch : undefined;
+      if (mismatch !== undefined) return { address, reason, detail: mismatch };
       const code = reason === "timedOut" ? driver.dialErrorOf(address as Address) : undefined;
       if (code !== undefined) return { address, reason, detail: `unreachable (${code})` };
       // A node with a member list closes an inquiry without answering, so check whether the seed is

@@ -433,6 +433,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const bound = await driver.bind();
     if (signal.aborted) throw signal.reason;
     checkBound(options, ports, bound);
+    ports.generatedSecret?.keepUntil(signal);
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
     guard.start(address, bound, options.advertise !== undefined);
     const made = makeGossipMachine(options, this.#wire, address, ports);

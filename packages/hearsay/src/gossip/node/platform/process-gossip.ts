@@ -9,6 +9,7 @@ import type { GossipOptions } from "../api/gossip-options.ts";
 import { withProvider } from "../api/gossip-discovery.ts";
 import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
 import { addressesOf, withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
+import { withLoopbackSecret } from "../../../runtime/platform/loopback-secret.ts";
 import { socketPorts } from "../../../runtime/platform/ports.ts";
 import { refuseWeakSecret } from "../../../runtime/platform/weak-secret.ts";
 import type { SimulatedGossip } from "../api/simulated-gossip.ts";
@@ -31,5 +32,5 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
   // `advertise`.
   const choice = { isAddressGuessed: given.advertise === undefined };
   refuseWeakSecret(complete.secret);
-  return new GossipNode(complete, { ...socketPorts(), choice });
+  return new GossipNode(...withLoopbackSecret(complete, { ...socketPorts(), choice }));
 }

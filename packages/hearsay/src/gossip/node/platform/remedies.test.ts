@@ -24,6 +24,9 @@ test("no message of a gossip node advises a variable, a flag or a command of the
   });
   // Codes of warnings, and the variable of the secret.
   expect(named.filter((one) => !one.startsWith("secret-variables.ts")).toSorted()).toEqual([
+    "local-secret.ts: HEARSAY_SECRET",
+    "loopback-secret.ts: HEARSAY_SECRET",
+    "loopback-secret.ts: HEARSAY_SECRET",
     "unencrypted.ts: HEARSAY_LOOPBACK",
     "unencrypted.ts: HEARSAY_SECRET",
   ]);

@@ -128,7 +128,7 @@ function providerIn(source: Source["source"], option: string): Discovery | undef
  * Creates the discovery for processes on this machine. Nodes without a common secret could not
  * decrypt each other's messages, so they are not listed to each other.
  */
-function localOf(given: Given, launch: Launch): { discovery: Discovery; secret?: string } {
+function localOf(given: Given, launch: Launch): { discovery: Discovery; secret?: string | false } {
   const { cluster, secret, encryption, transport, bind = "127.0.0.1:0" } = given;
   const application = cluster === undefined ? folderOf(launch) : `the cluster ${cluster}`;
   const run = testRunName(launch);
@@ -150,7 +150,7 @@ function localOf(given: Given, launch: Launch): { discovery: Discovery; secret?:
   const identities = identitiesOf(own?.secret ?? secret);
   return {
     discovery: localDiscovery(identities, name, namesInRun, own?.renew),
-    ...(own?.secret !== undefined && { secret: own.secret }),
+    ...(own !== undefined && { secret: own.secret ?? false }),
   };
 }
 

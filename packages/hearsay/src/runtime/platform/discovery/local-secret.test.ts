@@ -31,7 +31,7 @@ const file = (): string => inFolder((folder) => join(folder, "secret"));
 const chosen = () => localSecret((secret) => [`shop ${secret}`]);
 
 function created(options: Partial<NodeOptions> = {}): HearsayNode {
-  const node = createNode({ ...LOOPBACK, discovery: "local", ...options });
+  const node = createNode({ ...LOOPBACK, secret: undefined, discovery: "local", ...options });
   node.on("trouble", () => {});
   nodes.push(node);
   return node;
@@ -46,7 +46,9 @@ async function ready(node: HearsayNode): Promise<HearsayNode> {
 test("a node without the generated secret cannot join, and one with its file can", async () => {
   const first = await ready(created());
   expect((await ready(created())).members()).toHaveLength(2);
-  const stranger = await ready(created({ name: "stranger", discovery: undefined, seeds: [] }));
+  const stranger = await ready(
+    created({ name: "stranger", secret: false, discovery: undefined, seeds: [] }),
+  );
   await expect(stranger.join(first.address)).rejects.toMatchObject({ code: "ERR_JOIN" });
   vi.stubEnv("HEARSAY_SECRET_FILE", file());
   const guest = await ready(created({ name: "guest", discovery: undefined, seeds: [] }));
@@ -104,8 +106,7 @@ test("an emptied file is named in the error", () => {
 });
 
 test.skipIf(process.getuid === undefined)("a folder that others can read is not used", () => {
-  const [{ secret }, folder] = [chosen(), dirname(file())];
-  fs.chmodSync(folder, 0o755);
-  expect(chosen().secret).toMatch(/^.{44}$/u);
-  expect(chosen().secret).not.toBe(secret);
+  fs.chmodSync(dirname(file()), 0o755);
+  const refusal = { code: "ERR_KEY", message: expect.stringMatching(/other users.*TMPDIR/u) };
+  expect(() => created()).toThrow(expect.objectContaining(refusal));
 });
