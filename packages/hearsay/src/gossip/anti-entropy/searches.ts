@@ -386,7 +386,9 @@ export class Searches {
     // wait. For a node that starts later, the replica's copy is all the data that the cluster has.
     const before = state.answers.get(peer)?.state;
     const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
-    const sharesIncompleteness = state.evidence.size > 0 || hasWaited;
+    // A spare has told no program of an unreadable snapshot.
+    const isUntold = gap === "unread" && !this.#parts.replicas.used(store).includes(peer);
+    const sharesIncompleteness = state.evidence.size > 0 || hasWaited || isUntold;
     state.answers.set(peer, answer);
     state.unanswered.delete(peer);
     const { askedAt = context.now } = state;

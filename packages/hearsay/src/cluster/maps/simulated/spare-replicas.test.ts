@@ -110,24 +110,39 @@ describe("a map that no program has open", () => {
       expect(await read(app.nodes[0] as HearsayNode)).toBe(1);
     }));
 
-  test.for([1, 2, 3])("survives new disks if no program opens it after %i nodes restart", (size) =>
-    scenario(async (cluster) => {
-      const names = ["a", "b", "c"].slice(0, size);
-      const options = { seeds: names, maps: { snapshots: "data" } };
+  describe.for([1, 2, 3])("since %i nodes have restarted", (size) => {
+    const names = ["a", "b", "c"].slice(0, size);
+    const options = { seeds: names, maps: { snapshots: "data" } };
+
+    async function restartBesideNewDisks(cluster: VirtualCluster): Promise<void> {
       const [a] = await cluster.form(names, options);
       await write(a!);
       await cluster.sleep("3s");
       await Promise.all(names.map((name) => cluster.node(name).close()));
       await Promise.all(names.map(async (name) => (await cluster.restart(name)).ready()));
-      const fresh = ["x", "y"].map((name) => cluster.createNode({ ...options, name }));
-      await Promise.all(fresh.map((node) => node.start()));
-      await cluster.sleep("10s");
-      await Promise.all(names.map((name) => cluster.node(name).close()));
-      await cluster.kill("x");
-      await cluster.sleep("10s");
-      expect(await read(cluster.node("y"))).toBe(1);
-    }),
-  );
+      await Promise.all(["x", "y"].map((name) => cluster.createNode({ ...options, name }).start()));
+    }
+
+    test("survives their immediate close(), and one crash", () =>
+      scenario(async (cluster) => {
+        await restartBesideNewDisks(cluster);
+        await cluster.sleep("3s");
+        await Promise.all(names.map((name) => cluster.node(name).close()));
+        await cluster.kill("x");
+        await cluster.sleep("10s");
+        expect(await read(cluster.node("y"))).toBe(1);
+      }));
+
+    test("survives their crashes, one at a time", () =>
+      scenario(async (cluster) => {
+        await restartBesideNewDisks(cluster);
+        for (const name of names) {
+          await cluster.sleep("20s");
+          await cluster.kill(name);
+        }
+        expect(await read(cluster.node("y"))).toBe(1);
+      }));
+  });
 
   test("is on disk when map.close() resolves on a lone node", () =>
     scenario(async (cluster) => {
