@@ -295,8 +295,9 @@ export class Queries {
         const at = member && formatAddress(member.addr, member.port);
         if (at === undefined || !this.#isMember(at)) return;
         const peer = peers.at(at);
-        // If this node has just joined, the member may be waiting for that join.
-        effects.signal({ type: "introduce", peer, name: self });
+        // If this node has just joined, the member may be waiting for that join. Gossip may never
+        // deliver it, because each response to this node uses up one of its transmissions.
+        effects.signal({ type: "introduce", peer, name: self, isSilent: true });
         this.#spreader.sendToMember(peer, query, effects);
       },
     };

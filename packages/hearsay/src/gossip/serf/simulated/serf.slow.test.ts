@@ -7,6 +7,10 @@ import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cl
 const local = { preset: "local" } as const;
 const NAMES = Array.from({ length: 16 }, (_, i) => `n${i}`);
 
+function respondToAll(node: HearsayNode): void {
+  node.serf.on("query", (query) => void query.respond("x"));
+}
+
 describe("events", () => {
   test("reach every node once, also those that were cut off", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
@@ -195,6 +199,20 @@ describe("queries", () => {
       });
     },
   );
+
+  // With these seeds, the responses use up the gossip about the join before all members have it.
+  test.each([1, 4])("in a burst from a new member get every response (seed %i)", async (seed) => {
+    const cluster = new VirtualCluster({ seed });
+    await cluster.run(async () => {
+      const names = Array.from({ length: 20 }, (_, i) => `n${i}`);
+      await cluster.form(names, {}, respondToAll);
+      const newcomer = await cluster.launch({ name: "new", seeds: ["n0"] }, respondToAll);
+      await newcomer.ready();
+      const queries = Array.from({ length: 10 }, () => newcomer.serf.query("q", ""));
+      await Promise.all(queries.map((query) => query.all()));
+      expect(queries.flatMap(({ unanswered }) => unanswered)).toEqual([]);
+    });
+  });
 
   test("no longer keep a caller that gives up", async () => {
     const cluster = new VirtualCluster({ seed: 6 });

@@ -53,7 +53,7 @@ import type { CurrentCall } from "../current-call.ts";
 import type { Declarations } from "../degradation/declarations.ts";
 import type { Symptoms } from "../degradation/symptoms.ts";
 import type { MemberEvent, MembershipEvent } from "../events.ts";
-import { suspicionTimeout } from "../formulas.ts";
+import { pushPullScale, suspicionTimeout } from "../formulas.ts";
 import { candidateOf } from "../hooks.ts";
 import type { MembershipHooks } from "../hooks.ts";
 import { Forgotten } from "../members/forgotten.ts";
@@ -1006,8 +1006,11 @@ export class Claims implements SuspicionEffects {
     }
   }
 
-  /** Sends the alive claim of a member directly to a peer that cannot wait for gossip. */
-  introduce(name: string, peer: PeerId): void {
+  /**
+   * Sends the alive claim of a member directly to a peer that cannot wait for gossip.
+   * @param isSilent Whether the peer has failed to respond, so the gossip may have missed it.
+   */
+  introduce(name: string, peer: PeerId, isSilent = false): void {
     const member = this.#table.get(name);
     // Also send a move that is still unverified, so that the peer verifies it concurrently with
     // this node.
@@ -1015,8 +1018,14 @@ export class Claims implements SuspicionEffects {
     const move = isSelf ? undefined : this.takeovers.claimOf(name);
     const { now, effects } = this.#call;
     // Only a recent join needs an introduction, because gossip has already spread an older join.
+    // A peer that the gossip has missed learns of the join only from a state exchange. The second
+    // interval allows for an exchange with another such peer.
+    const { probeIntervalMs, pushPullIntervalMs } = this.#config;
+    const recentMs = isSilent
+      ? 2 * pushPullIntervalMs * pushPullScale(this.#table.liveCount)
+      : probeIntervalMs;
     const since = Math.max(member?.stateChangedAt ?? -Infinity, isSelf ? this.joinedAt : -Infinity);
-    const isNew = member?.state === "alive" && now - since < this.#config.probeIntervalMs;
+    const isNew = member?.state === "alive" && now - since < recentMs;
     const claim = move ?? (isNew ? member.aliveClaim : undefined);
     if (claim === undefined) return;
     const key = `${peer} ${claim.incarnation} ${name}`;
