@@ -7,6 +7,7 @@ import { parseIp } from "../../../core/kernel/index.ts";
 import { queryOf, readPage } from "../test/discovery-query.ts";
 import { pretendOwnAddresses } from "../test/own-addresses.ts";
 import { dnsDiscovery } from "./dns.ts";
+import { providerFromText } from "./provider-text.ts";
 import { searchedNames } from "./search-domains.ts";
 
 /** RFC 1035, 3596 and 2782. */
@@ -196,4 +197,8 @@ test("a name server must be given by its address", () => {
   expect(() => dnsDiscovery("app.test", { servers: ["ns.test"] })).toThrow(
     expect.objectContaining({ code: "ERR_OPTION", option: "servers" }),
   );
+});
+
+test.each(["dns:7946", "srv:app:7946"])("the error about %s names the user's option", (text) => {
+  expect(() => providerFromText(text, "discovery")).toThrow(/^discovery: expected /u);
 });

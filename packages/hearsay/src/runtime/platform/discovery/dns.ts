@@ -55,12 +55,8 @@ const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
  */
 export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}): Discovery {
   const { srv, servers } = DNS_DISCOVERY_OPTIONS.resolve(options);
-  const split = isHostPort(target) ? splitHostPort(target) : undefined;
-  if (split === undefined || (srv && split.port !== undefined)) {
-    throw optionError("name", srv ? "a DNS name" : "name[:port], such as app.internal", target);
-  }
+  const { host, port } = splitDnsTarget(target, srv === true, "name");
   if (servers !== undefined) resolverOf(servers);
-  const { host, port } = split;
   const find = async (query: DiscoveryQuery): Promise<string[]> => {
     const { signal } = query;
     if (!srv && servers === undefined) return withPort(await bySearch(host, signal), port);
@@ -83,6 +79,20 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
     return (await within(Promise.all(found), { signal })).flat();
   };
   return { name: `the DNS name ${target}`, listsAll: true, find };
+}
+
+/**
+ * @param optionName the name of the option in error messages
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function splitDnsTarget(
+  target: string,
+  srv: boolean,
+  optionName: string,
+): NonNullable<ReturnType<typeof splitHostPort>> {
+  const split = isHostPort(target) ? splitHostPort(target) : undefined;
+  if (split !== undefined && !(srv && split.port !== undefined)) return split;
+  throw optionError(optionName, srv ? "a DNS name" : "name[:port], such as app.internal", target);
 }
 
 /**

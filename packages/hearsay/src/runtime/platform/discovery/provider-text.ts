@@ -6,7 +6,7 @@
 import { optionError } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
 import { providerOf } from "../../options/discovery-options.ts";
-import { dnsDiscovery } from "./dns.ts";
+import { dnsDiscovery, splitDnsTarget } from "./dns.ts";
 import { fileDiscovery } from "./file.ts";
 import { kubernetesDiscovery } from "./kubernetes.ts";
 
@@ -27,7 +27,12 @@ export function providerFromText(
   const [, kind, rest] = /^([a-z]+)(?::(.+))?$/u.exec(text) ?? [];
   if (kind === "kubernetes") return kubernetesDiscovery({ selector: rest });
   if (rest !== undefined) {
-    if (kind === "dns" || kind === "srv") return dnsDiscovery(rest, { srv: kind === "srv" });
+    if (kind === "dns" || kind === "srv") {
+      const srv = kind === "srv";
+      // The provider's own error would name its parameter instead of the user's option.
+      splitDnsTarget(rest, srv, option);
+      return dnsDiscovery(rest, { srv });
+    }
     if (kind === "file") return fileDiscovery(rest);
     if (kind === "list") return providerOf(rest.trim().split(/[\s,]+/u), option);
   }
