@@ -1,4 +1,7 @@
 import { once } from "node:events";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
@@ -23,6 +26,17 @@ describe.runIf(process.platform === "linux")("a program under a shell", () => {
     const env = { PATH: process.env.PATH, "log.level": "debug", SHELLOPTS: "errexit" };
     const lines = (await text(start(["env"], env).child.stdout as Readable)).split("\n");
     expect(lines).toEqual(expect.arrayContaining(["log.level=debug", "SHELLOPTS=errexit"]));
+  });
+
+  test.each([
+    ["-dash", {}],
+    ["-dash", { SHELLOPTS: "errexit" }],
+    ["a=b", { SHELLOPTS: "errexit" }],
+  ])("can have the name %s (%o)", async (name, env) => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), "hearsay-program-"));
+    writeFileSync(join(folder.path, name), "#!/bin/sh\nexit 7\n", { mode: 0o755 });
+    const { child } = start([name], { ...env, PATH: folder.path });
+    expect(await once(child, "exit")).toEqual([7, null]);
   });
 
   test("fails as in `spawn` if it cannot be executed", async () => {

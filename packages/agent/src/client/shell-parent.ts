@@ -10,7 +10,7 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess, SpawnOptions } from "node:child_process";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { processTable } from "./process-table.ts";
 
 /**
@@ -42,13 +42,18 @@ export function startProgram(
 ): StartedProgram {
   const [shell, ...flags] = shellCommand();
   const { PATH, SHELLOPTS } = options.env ?? process.env;
-  if (shell === undefined || !isExecutable(file, PATH)) {
+  const found = findExecutable(file, PATH);
+  if (shell === undefined || found === undefined) {
     const child = spawn(file, args, { ...options, stdio: [stdio, stdio, "inherit"] });
     return { child, terminate: () => void child.kill() };
   }
-  // bash would replace an exported SHELLOPTS with its own options.
-  const restore = SHELLOPTS === undefined ? [] : ["/usr/bin/env", `SHELLOPTS=${SHELLOPTS}`];
-  const child = spawn(shell, [...flags, "-c", SCRIPT, "hearsay", ...restore, file, ...args], {
+  // `exec` and `env` would read a leading dash as an option, and dash's `exec` does not accept `--`.
+  const program = file.startsWith("-") ? resolve(found) : file;
+  // bash would replace an exported SHELLOPTS with its own options. `env` cannot start a program
+  // whose name looks like an assignment.
+  const restores = SHELLOPTS !== undefined && !program.includes("=");
+  const restore = restores ? ["/usr/bin/env", `SHELLOPTS=${SHELLOPTS}`] : [];
+  const child = spawn(shell, [...flags, "-c", SCRIPT, "hearsay", ...restore, program, ...args], {
     ...options,
     stdio: [stdio, stdio, "ignore", 2],
   });
@@ -65,9 +70,9 @@ function shellCommand(): string[] {
   return existsSync("/bin/sh") ? ["/bin/sh"] : [];
 }
 
-function isExecutable(file: string, path = DEFAULT_PATH): boolean {
+function findExecutable(file: string, path = DEFAULT_PATH): string | undefined {
   const candidates = file.includes("/") ? [file] : path.split(":").map((dir) => join(dir, file));
-  return candidates.some((candidate) => {
+  return candidates.find((candidate) => {
     try {
       accessSync(candidate, constants.X_OK);
       return statSync(candidate).isFile();

@@ -28,7 +28,8 @@ keeps running; on macOS and BSD, so does a process group whose parent has exited
 
 Exit statuses are those of a shell: 127 if the program is not found, 126 if it cannot be executed, and 128 + n if signal
 n kills it. Except on macOS, the program's parent is a shell that only waits for this status, and that leads the
-program's process group.
+program's process group. The shell sets PWD and SHLVL, and resets or removes its other special variables, such as IFS,
+OLDPWD, OPTIND, PPID, PS1, RANDOM and _. To pass one of them, run the program as: env NAME=VALUE PROGRAM
 
 With the preset local, a pause of 0.3 s in the agent stops the program.`,
 };
