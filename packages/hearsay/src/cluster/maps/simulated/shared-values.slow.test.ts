@@ -301,7 +301,7 @@ test("a counter keeps its total over deployments", async () => {
         }
         const next: HearsayNode[] = [];
         for (const [i, node] of nodes.entries()) {
-          const name = `${deployment}${i}`;
+          const name = `n${deployment}${i}`;
           const fresh = await cluster.launch({ ...options, name, seeds: [node.name] });
           await fresh.counter("hits").ready();
           next.push(fresh);
