@@ -49,7 +49,7 @@ import type {
   PublishCommand,
   Stamped,
 } from "../broadcast/publication.ts";
-import type { Sequencer } from "../broadcast/publisher.ts";
+import type { BroadcastSighting, Sequencer } from "../broadcast/publisher.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
@@ -58,6 +58,8 @@ import type { ClockLag } from "./clock-lags.ts";
 import { ClusterClock, LEAST_LAG_TICKS, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { PacedBroadcast, RepairContext, RepairState } from "./context.ts";
+import { DoubtfulCopies } from "./doubtful-copies.ts";
+import type { TopicStarts } from "./doubtful-copies.ts";
 import { markOf } from "./eviction-marks.ts";
 import { HandOverSearch } from "./hand-over.ts";
 import type { HandOverOptions } from "./hand-over.ts";
@@ -146,6 +148,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly #comparisons: Comparisons;
   readonly #summaries: SummaryExchange;
   readonly #uploads: Uploads;
+  readonly #doubtful: DoubtfulCopies;
   readonly #obligations: Obligations;
   /** The context of the input that is being handled. */
   #context!: RepairContext;
@@ -191,6 +194,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#losses = new Losses(shared);
     this.#comparisons = new Comparisons(shared, this.#losses);
     this.#uploads = new Uploads(shared);
+    this.#doubtful = new DoubtfulCopies(clock, repair);
     this.#obligations = new Obligations(shared, this.#losses);
     this.#summaries = new SummaryExchange(
       shared,
@@ -221,6 +225,11 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   /** Whether the inner protocol has queued so many messages that a publisher should wait. */
   isWaitedFor(now: Instant): boolean {
     return this.#shared.paced?.isWaitedFor(now) === true;
+  }
+
+  /** Tells the protocol which topics want no history, and since when. */
+  consult(startOf: TopicStarts): void {
+    this.#doubtful.startOf = startOf;
   }
 
   handle(
@@ -415,6 +424,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   #sweep(context: RepairContext): void {
     const { now, effects } = context;
     this.sweepAt = later(now, SWEEP_MS);
+    for (const copy of this.#doubtful.takeDue(now))
+      if (this.#classify(copy) === "new") this.#onFetched(copy, copy.hops, context);
     this.#losses.reportDue(context);
     this.log.trim(now, this.#losses.pendingStamp);
     this.#obligations.expireForgotten();
@@ -482,7 +493,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return {
       next: () => this.#spreading as LoggedMessage,
       has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
-      see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
+      see: (arrival: PublicationId & Partial<Arrival>): BroadcastSighting => {
         if (this.#spreading !== undefined) return "new";
         const sighting = this.#classify(arrival);
         // A response to a request (which has an age) does not suggest a loss, because this node may
@@ -490,7 +501,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         if (sighting === "tooManyOrigins" && arrival.ageMs === undefined) {
           this.#losses.suspect(this.#stampOf(arrival), arrival.origin, this.#context);
         }
-        return sighting;
+        const { now } = this.#context;
+        if (sighting !== "new" || !this.#doubtful.setsAside(arrival, now)) return sighting;
+        this.quiet?.restart(now);
+        return "doubtfulAge";
       },
     };
   }

@@ -62,6 +62,10 @@ export class GossipTopics {
 
   start({ reliable }: RunningGossip): void {
     this.#unread = new UnreadMessages(reliable.log);
+    reliable.consult((name) => {
+      const topic = this.#open.get(name);
+      return topic?.options.history === false ? topic.since : undefined;
+    });
   }
 
   open<T>(name: string, options: GossipTopicOptions<T>): Topic<T> {
