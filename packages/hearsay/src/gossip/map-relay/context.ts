@@ -17,9 +17,10 @@ export type MapRelayCommand =
   | { readonly type: "expect"; readonly stores: readonly string[] }
   /**
    * The node is shutting down and makes no further writes. The `mapsHandedOver` event reports when
-   * it can exit. After `timeoutMs`, it exits anyway.
+   * it can exit. After `timeoutMs`, it exits anyway, unless it `mayExtend` that time while data
+   * is moving.
    */
-  | { readonly type: "shutDown"; readonly timeoutMs: number }
+  | { readonly type: "shutDown"; readonly timeoutMs: number; readonly mayExtend?: boolean }
   | AntiEntropyCommand;
 
 /** Events are wrapped, because the application's own protocols can emit the same types. */

@@ -104,6 +104,25 @@ describe("a second confirmation", () => {
     expect(node.run(8000).timeline("mapsHandedOver")).toEqual(["mapsHandedOver at 4025"]);
   });
 
+  test.for([
+    [true, 13_050],
+    [false, 6025],
+  ] as const)(
+    "is awaited while it makes progress; with mayExtend %s, until %i ms",
+    ([mayExtend, at]) => {
+      const node = writer().join("ab").command({ type: "shutDown", timeoutMs: 8000, mayExtend });
+      answer(answer(node, "a", "complete").run(25), "b", "comparing");
+      const parts = [{ store: "map", step: 2, payload: new Uint8Array() }];
+      for (let i = 0; i < 10; i++) node.run(1000).receive("b", { type: "comparison", parts });
+      expect(node.run(8000).timeline("mapsHandedOver")).toEqual([`mapsHandedOver at ${at}`]);
+    },
+  );
+
+  test("is requested again from a neighbour whose pull has stalled behind the first copy", () => {
+    const node = answer(closing("ab").run(300), "b", "comparing").run(5000);
+    expect(answer(node, "a", "complete").run(2000).takeSent("handOver", "b")).toHaveLength(1);
+  });
+
   test("does not cost the first confirmation if its sender leaves gracefully", () => {
     expect(mayExit(confirmed("ab").receive("a", { type: "leave" }).run(2000))).toBe(true);
   });

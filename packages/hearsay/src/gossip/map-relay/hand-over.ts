@@ -9,18 +9,18 @@
  *
  * Once every map has a confirmation, the node seeks a second one, so that the rows survive the crash
  * of one neighbour. No data is lost without such a crash, so the node gives up if no further
- * neighbour answers, and at the latest after half of the timeout.
+ * neighbour answers. After half of the timeout, it continues only while the copies make progress.
  *
  * Nodes that close together must not rely on each other. Confirming another node's rows therefore
  * raises this node's version, and a closing node accepts only nodes with a lower name. The rows
  * thus move to the closing node with the highest name, which needs a neighbour that keeps running.
  * @module
  */
-import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import { earlier, later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { AntiEntropyMessage, HandOverAnswer } from "../anti-entropy/index.ts";
 import type { MapStore } from "../maps/protocol/index.ts";
-import type { RelayContext } from "./context.ts";
+import type { MapRelayCommand, RelayContext } from "./context.ts";
 import type { MapNeighbours } from "./neighbours.ts";
 import type { PacedLink } from "./paced-link.ts";
 
@@ -46,20 +46,36 @@ const ANSWER_MS = 50;
  */
 const FIRST_SHARE = 1 / 32;
 /**
- * The share of the timeout after which second copies are abandoned, and the hand-over of messages
- * begins even if maps are unconfirmed. Second copies therefore never compete with messages.
+ * The share of the timeout after which stalled second copies are abandoned, and the hand-over of
+ * messages begins even if maps are unconfirmed.
  */
 export const MAPS_SHARE = 0.5;
+/**
+ * The share of a fixed timeout after which all second copies are abandoned, so that messages and
+ * the leave have the line to themselves.
+ */
+const SECOND_COPIES_SHARE = 0.75;
+/** A second copy has stalled after this time, which covers a retransmission on a slow line. */
+const STALL_MS = 3 * RESPONSE_MS;
 
 interface Request {
   /** The version that a confirmation must cover, which is also the request's ticket. */
   readonly version: number;
   readonly answers: Map<PeerId, HandOverAnswer["state"] | "asked">;
+  /** When each neighbour last answered, or continued its pull. */
+  readonly activeAt: Map<PeerId, Instant>;
   /** Whether a neighbour has confirmed, and has left gracefully during the second copies. */
   hasFormerSuccessor: boolean;
 }
 
 export class MapHandOver {
+  /** Whether every map has its first confirmation, so that the node seeks only second copies. */
+  isConfirmed = false;
+  /**
+   * When a neighbour last made progress with a request. Most steps of a comparison are small, so
+   * the volume of traffic does not show that progress.
+   */
+  progressAt: number = -Infinity;
   readonly #neighbours: MapNeighbours;
   private readonly requests = new Map<string, Request>();
   /** The neighbours that get the requests. */
@@ -67,19 +83,25 @@ export class MapHandOver {
   private askedAt = 0 as Instant;
   private nextAt = 0 as Instant;
   private readonly intervalMs: number;
-  private readonly secondCopiesUntil: Instant;
-  /** Whether every map has its first confirmation. */
-  private seeksSecond = false;
+  private readonly stalledCopiesUntil: Instant;
+  private readonly movingCopiesUntil: Instant;
 
-  constructor(neighbours: MapNeighbours, timeoutMs: number, now: Instant) {
+  constructor(
+    neighbours: MapNeighbours,
+    { timeoutMs, mayExtend }: Extract<MapRelayCommand, { type: "shutDown" }>,
+    now: Instant,
+  ) {
     this.#neighbours = neighbours;
     this.intervalMs = FIRST_SHARE * timeoutMs;
-    this.secondCopiesUntil = later(now, MAPS_SHARE * timeoutMs);
+    this.stalledCopiesUntil = later(now, MAPS_SHARE * timeoutMs);
+    this.movingCopiesUntil = mayExtend ? NEVER : later(now, SECOND_COPIES_SHARE * timeoutMs);
   }
 
   /** The time at which `advance` abandons the second copies. */
   get deadline(): Instant {
-    return this.seeksSecond ? this.secondCopiesUntil : NEVER;
+    if (!this.isConfirmed) return NEVER;
+    const stalledAt = Math.max(this.stalledCopiesUntil, this.progressAt + STALL_MS) as Instant;
+    return earlier(stalledAt, this.movingCopiesUntil);
   }
 
   /**
@@ -91,14 +113,20 @@ export class MapHandOver {
     const unconfirmed = withRows.filter(
       (store) => this.#confirmationsOf(store) === 0 && !this.#requestOf(store).hasFormerSuccessor,
     );
-    this.seeksSecond = unconfirmed.length === 0;
+    if (!this.isConfirmed && unconfirmed.length === 0) this.#askStalled(withRows, context);
+    this.isConfirmed = unconfirmed.length === 0;
+    for (const peer of this.asked) {
+      const { deliveredAt } = this.#neighbours.links.get(peer) as PacedLink;
+      if (deliveredAt > this.progressAt && withRows.some(({ name }) => this.#awaits(name, peer)))
+        this.progressAt = deliveredAt;
+    }
     if (context.now >= this.deadline) return true;
-    const pending = this.seeksSecond
+    const pending = this.isConfirmed
       ? withRows.filter((store) => this.#confirmationsOf(store) < 2)
       : unconfirmed;
     if (pending.length === 0) return true;
     this.#ask(pending, favourite, context);
-    return this.seeksSecond && !pending.some((store) => this.#mayGetSecond(store, context));
+    return this.isConfirmed && !pending.some((store) => this.#mayGetSecond(store, context));
   }
 
   #ask(pending: readonly MapStore[], favourite: PeerId, context: RelayContext): void {
@@ -118,6 +146,20 @@ export class MapHandOver {
     }
   }
 
+  /**
+   * Repeats the requests whose pulls have stalled. A slow line serves one pull at a time
+   * (shared-line.ts), so the other neighbours have backed off while the first copy was made.
+   */
+  #askStalled(stores: readonly MapStore[], context: RelayContext): void {
+    for (const store of stores) {
+      const { version, answers, activeAt } = this.#requestOf(store);
+      for (const [peer, at] of activeAt) {
+        if (answers.get(peer) === "comparing" && context.now - at >= STALL_MS)
+          this.#neighbours.send(peer, pullRequest(store, version), context);
+      }
+    }
+  }
+
   /** Whether a further neighbour is copying the store, or may still answer a request. */
   #mayGetSecond(store: MapStore, { now }: RelayContext): boolean {
     const { answers } = this.#requestOf(store);
@@ -131,9 +173,25 @@ export class MapHandOver {
     return isRecent && this.#neighbours.isDialing(now);
   }
 
-  onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId): void {
+  onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, now: Instant): void {
     const request = this.requests.get(store);
-    if (request?.version === ticket) request.answers.set(peer, state);
+    if (request?.version !== ticket) return;
+    request.answers.set(peer, state);
+    request.activeAt.set(peer, now);
+    if (state === "complete") this.progressAt = now;
+  }
+
+  /** Called when a neighbour continues a comparison beyond its first step. */
+  onCompared(store: string, peer: PeerId, now: Instant): void {
+    if (!this.#awaits(store, peer)) return;
+    this.requests.get(store)?.activeAt.set(peer, now);
+    this.progressAt = now;
+  }
+
+  /** Whether the neighbour has been asked for the store, and has not given its final answer. */
+  #awaits(store: string, peer: PeerId): boolean {
+    const answer = this.requests.get(store)?.answers.get(peer);
+    return answer === "asked" || answer === "comparing" || answer === "searching";
   }
 
   hasAsked(peer: PeerId): boolean {
@@ -145,7 +203,7 @@ export class MapHandOver {
    * has handed its rows over, so the wait for second copies must not cost its confirmations.
    */
   onLeave(peer: PeerId): void {
-    if (!this.seeksSecond) return;
+    if (!this.isConfirmed) return;
     for (const request of this.requests.values())
       request.hasFormerSuccessor ||= request.answers.get(peer) === "complete";
   }
@@ -198,7 +256,7 @@ export class MapHandOver {
     const { version } = copies.unreplicated;
     let request = this.requests.get(name);
     if (request?.version !== version) {
-      request = { version, answers: new Map(), hasFormerSuccessor: false };
+      request = { version, answers: new Map(), activeAt: new Map(), hasFormerSuccessor: false };
       this.requests.set(name, request);
     }
     return request;

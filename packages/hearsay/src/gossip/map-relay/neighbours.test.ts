@@ -56,7 +56,9 @@ test.for([
   ["reset", 1025],
   ["refused", 10_025],
 ] as const)("a peer whose dial ends as %s is dialed again at %i ms", ([reason, at]) => {
-  const node = new ScriptedRelay({ view: "a" }).use().run(100).linkDown("a", reason).run(11_000);
+  const node = new ScriptedRelay({ view: "a" });
+  node.findings.hasSilentSeed = true;
+  node.use().run(100).linkDown("a", reason).run(11_000);
   expect(node.timeline("link", "unlink")).toEqual([
     "link a at 25",
     "unlink a at 100",

@@ -123,8 +123,10 @@ export class MapNeighbours implements PeerSampler {
       }
     }
     // With peer sampling, the view can consist entirely of exited jobs and of new nodes that know
-    // of no map, so a searching node also dials remembered peers.
-    const needsSource = isSearching && overlay === undefined;
+    // of no map, so a searching node also dials remembered peers. So does a node that has lost its
+    // peers and its seeds, because only refused dials prove that no replica is left.
+    const needsSource =
+      isSearching && (overlay === undefined || (this.size === 0 && known.hasLostSeeds()));
     if (!needsSource && (!isClosing || this.size > 0)) return;
     for (const { name, address } of known.remembered) {
       const peer = peers.intern(name, address);

@@ -41,6 +41,8 @@ export class PacedLink {
   isPausedHere = false;
   /** Whether the link has come up while another link was loaded, which inflates its round trip. */
   isNewUnderLoad = false;
+  /** When the neighbour last acknowledged further bytes. */
+  deliveredAt: number = -Infinity;
   readonly #peer: PeerId;
   private readonly meter = new LinkMeter();
   private readonly queue = new Fifo<readonly [message: AntiEntropyMessage, bytes: number]>();
@@ -177,7 +179,9 @@ export class PacedLink {
     this.theirs = flow;
     if (flow.isSlow || flow.isPaused) this.reportedSlowAt = now;
     if (flow.isPaused && last?.isPaused !== true) this.#dropRepairable();
+    const { acknowledgedBytes } = meter;
     if (meter.onAcknowledged(flow.acknowledged, now)) {
+      if (meter.acknowledgedBytes > acknowledgedBytes) this.deliveredAt = now;
       this.acknowledgedAt = now;
       if (meter.isAwaiting) this.#noteSending(now);
       else if (this.queue.size === 0) this.ends.clear();

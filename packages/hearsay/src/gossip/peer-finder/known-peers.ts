@@ -171,6 +171,12 @@ export class KnownPeers {
     if (this.hasPeer() !== this.#isReviewedWithPeer) notify({ effects }, { type: "changed" });
   }
 
+  /** Whether this node had joined, and now only a remembered peer can be running. */
+  hasLostSeeds(): boolean {
+    const findings = this.#options.findings();
+    return findings.isReady && !findings.isFirst && !this.hasPeer() && !findings.mayFindPeer();
+  }
+
   /** Whether there is evidence that no other node is running. */
   isAlone(): boolean {
     if (this.hasPeer() || this.#options.findings().mayFindPeer()) return false;

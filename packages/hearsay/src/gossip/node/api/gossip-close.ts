@@ -3,7 +3,7 @@
  * messages, and the leave.
  *
  * Invariant: each hand-over ends only when a peer has confirmed it, or when no other node can be
- * running. The wait is bounded, and reports the hand-overs that have not ended.
+ * running. The wait is bounded, and reports the hand-overs that no peer has confirmed.
  * @module
  */
 import { earlier, HearsayError, later, RESPONSE_MS, within } from "../../../core/kernel/index.ts";
@@ -45,11 +45,13 @@ const PROGRESS_BYTES = 4 << 10;
 
 export async function closeGossip(closing: ClosingGossip): Promise<void> {
   const { node, options, warn } = closing;
-  const { closeTimeoutMs } = options;
+  const { closeTimeoutMs, hasDefaultTimeout } = options;
   const startedAt = closing.clock.now();
   node?.seeds.command({ type: "close" });
-  const unconfirmed = new Set([OF_MAPS, OF_MESSAGES]);
-  const maps = closing.maps.handOver(closeTimeoutMs).then(() => unconfirmed.delete(OF_MAPS));
+  const pending = new Set([OF_MAPS, OF_MESSAGES]);
+  const maps = closing.maps
+    .handOver(closeTimeoutMs, hasDefaultTimeout)
+    .then(() => pending.delete(OF_MAPS));
   // Maps are handed over before messages. Otherwise, each of two closing nodes could refuse what
   // its peer still has to hand over.
   const messages = Promise.all([
@@ -57,12 +59,15 @@ export async function closeGossip(closing: ClosingGossip): Promise<void> {
     until(closing, maps, later(startedAt, MAPS_SHARE * closeTimeoutMs)),
   ])
     .then(() => node?.publications.handOver())
-    .then(() => unconfirmed.delete(OF_MESSAGES));
-  const { endsAt, isDone } = await whileMoving(closing, Promise.all([maps, messages]), () =>
-    warn(stillTransferringError([...unconfirmed])),
-  );
-  if (!isDone) {
-    const message = `close() timed out after ${Math.round(endsAt - startedAt)} ms: no peer has confirmed ${[...unconfirmed].join(", or ")}, so that data may be lost. Check the seeds, or raise closeTimeoutMs`;
+    .then(() => pending.delete(OF_MESSAGES));
+  // Second copies of maps are not reported, because they lose nothing without a crash.
+  const unconfirmed = (): string[] =>
+    [...pending].filter((item) => item !== OF_MAPS || node?.maps?.closing?.isConfirmed !== true);
+  const { endsAt, isDone } = await whileMoving(closing, Promise.all([maps, messages]), () => {
+    if (unconfirmed().length > 0) warn(stillTransferringError(unconfirmed()));
+  });
+  if (!isDone && unconfirmed().length > 0) {
+    const message = `close() timed out after ${Math.round(endsAt - startedAt)} ms: no peer has confirmed ${unconfirmed().join(", or ")}, so that data may be lost. Check the seeds, or raise closeTimeoutMs`;
     warn(new HearsayError("ERR_TIMEOUT", message));
   }
   if (node === undefined) return;
@@ -128,6 +133,6 @@ function watchProgress({ node, clock }: Closing): () => number {
   return () => {
     if (sentBytes() - bytes >= PROGRESS_BYTES) at = clock.now();
     bytes = sentBytes();
-    return clock.now() - at;
+    return clock.now() - Math.max(at, node?.maps?.closing?.progressAt ?? at);
   };
 }

@@ -174,7 +174,7 @@ export class GossipMaps {
    * Rejects further writes, and resolves when neighbours have confirmed all maps. The promise
    * rejects if the node stops first.
    */
-  async handOver(timeoutMs: number): Promise<void> {
+  async handOver(timeoutMs: number, mayExtend: boolean): Promise<void> {
     const endsAt = this.#host.now() + timeoutMs;
     this.#open.refuse();
     for (const { shared } of this.#open.stores.values()) {
@@ -182,7 +182,8 @@ export class GossipMaps {
     }
     this.#writes.refuse();
     this.#writes.spread();
-    this.#command({ type: "shutDown", timeoutMs: Math.max(0, endsAt - this.#host.now()) });
+    const leftMs = Math.max(0, endsAt - this.#host.now());
+    this.#command({ type: "shutDown", timeoutMs: leftMs, mayExtend });
     if (this.#node?.maps !== undefined) await this.#handedOver.wait();
   }
 

@@ -115,6 +115,64 @@ describe.for(["plumtree", "pushpull"] as const)("with %s", (protocol) => {
     },
   );
 
+  test.for([
+    [100, "b"],
+    [100, "c"],
+    [500, "b"],
+    [500, "c"],
+  ] as const)(
+    "%i keys on a slow line survive close() and the crash of %s",
+    async ([keys, victim]) => {
+      const { cluster, start } = scene();
+      await cluster.run(async () => {
+        const [a, b, c] = [await start("a"), await start("b"), await start("c")];
+        await a.map("flags").ready();
+        await cluster.sleep("5s");
+        const messages: string[] = [];
+        a.on("trouble", ({ error }) => messages.push(error.message));
+        cluster.links.setLatency([100, 400]);
+        cluster.links.setLine("a", 512_000);
+        for (let i = 0; i < keys; i++) await a.map("flags").set(`key ${i}`, "x".repeat(1000));
+        await a.close();
+        await cluster.kill(victim);
+        expect((victim === "b" ? c : b).map("flags").size).toBe(keys);
+        expect(messages.filter((message) => message.includes("timed out"))).toEqual([]);
+      });
+    },
+  );
+
+  describe("with seeds, a map that is opened after the loss of the last peer", () => {
+    async function readyAfter(lose: (cluster: VirtualCluster) => unknown) {
+      const { cluster } = scene();
+      return cluster.run(async () => {
+        const seeds = ["a", "b"];
+        const [a, b] = seeds.map((name) => cluster.createGossip({ name, protocol, seeds }));
+        await Promise.all([a!.start(), b!.start()]);
+        await cluster.sleep("10s");
+        await lose(cluster);
+        await cluster.sleep("20s");
+        const codes = new Set<string>();
+        a!.on("trouble", ({ error }) => codes.add(error.code));
+        const startedAt = cluster.now();
+        await a!.map("fresh").ready();
+        return { ms: cluster.now() - startedAt, isPartial: codes.has("ERR_SEPARATED") };
+      });
+    }
+
+    test("begins empty if that peer has crashed", async () => {
+      const { ms, isPartial } = await readyAfter((cluster) => cluster.kill("b"));
+      expect(ms).toBeLessThan(5000);
+      expect(isPartial).toBe(false);
+    });
+
+    test("is reported as partial after half a minute if that peer is unreachable", async () => {
+      const { ms, isPartial } = await readyAfter((cluster) => cluster.partition(["a"], ["b"]));
+      expect(ms).toBeGreaterThan(25_000);
+      expect(ms).toBeLessThan(50_000);
+      expect(isPartial).toBe(true);
+    });
+  });
+
   test("close() does not report a second copy that a paused peer lacks", async () => {
     const { cluster, troubles, startReaders, timeToClose } = scene();
     await cluster.run(async () => {
