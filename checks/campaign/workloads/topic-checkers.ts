@@ -89,15 +89,6 @@ export function topicCheckers({
     );
   }
 
-  /**
-   * Whether a gossip node may have asked a third node that received the message late itself, or
-   * may have lacked the capacity to wait for an age.
-   */
-  function mayGetLateAge(sentMs: number, atMs: number): boolean {
-    const running = history.instances.filter((it) => it.startMs <= atMs && sentMs <= it.exitMs);
-    return running.length > 2 || !isWithinLimits();
-  }
-
   /** Yields a violation for each origin of which a subscriber lacks more than it was told. */
   function* unreported(
     subscription: Subscription,
@@ -223,8 +214,8 @@ export function topicCheckers({
         for (const { id, atMs } of receipts) {
           const sinceMs = messages[id]?.call.settledMs ?? Infinity;
           if (sinceMs >= ready.calledMs - AGE_SLACK_MS || mayLackAge(sinceMs, atMs)) continue;
-          if (isGossip && !given().isConnected(ready.calledMs) && mayGetLateAge(sinceMs, atMs))
-            continue;
+          // A gossip node may have lacked the capacity to wait for an age.
+          if (isGossip && !given().isConnected(ready.calledMs) && !isWithinLimits()) continue;
           yield {
             text: `${by} wants no history of ${name}, but received #${id} of ${ms(sinceMs)} at ${ms(atMs)}`,
             atMs,

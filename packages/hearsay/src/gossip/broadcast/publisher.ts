@@ -18,9 +18,6 @@ export interface PublisherOptions {
   readonly maxOrigins: number;
 }
 
-/** `doubtfulAge`: the publication is new, but the sequencer has set this copy aside. */
-export type BroadcastSighting = Sighting | "doubtfulAge";
-
 /** Numbers publications and detects duplicates in place of the protocol. */
 export interface Sequencer {
   /** Returns the id and the stamp of the next publication that will be passed to the protocol. */
@@ -29,7 +26,7 @@ export interface Sequencer {
    * Classifies a received publication. The sequencer records a new publication only when the
    * protocol delivers it.
    */
-  see(publication: PublicationId & Stamped, now: Instant): BroadcastSighting;
+  see(publication: PublicationId & Stamped, now: Instant): Sighting;
   has(origin: string, epoch: number, number: number): boolean;
 }
 
@@ -97,7 +94,7 @@ export class Publisher {
     this.published = 0;
   }
 
-  see(id: PublicationId & Stamped, now: Instant): BroadcastSighting {
+  see(id: PublicationId & Stamped, now: Instant): Sighting {
     if (this.#sequencer !== undefined) return this.#sequencer.see(id, now);
     this.seen ??= new SeenOrigins(this.#maxOrigins);
     const sighting = this.seen.see(id.origin, id.epoch, id.number, now);

@@ -174,6 +174,8 @@ test("no message of a peer makes the node throw, repeat a delivery or send what 
       rows,
     }),
     typed("receipt", { ticket, isConfirmed: flag, hasAll: flag }),
+    typed("askAge", { ticket, ...id, number }),
+    typed("age", { ticket, ...id, number, stamp, ageMs: number }),
   );
   const step = fc.oneof(
     { arbitrary: message, weight: 6 },

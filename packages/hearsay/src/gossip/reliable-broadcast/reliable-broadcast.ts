@@ -49,7 +49,7 @@ import type {
   PublishCommand,
   Stamped,
 } from "../broadcast/publication.ts";
-import type { BroadcastSighting, Sequencer } from "../broadcast/publisher.ts";
+import type { Sequencer } from "../broadcast/publisher.ts";
 import { entryOf } from "../overlay/index.ts";
 import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
@@ -58,7 +58,7 @@ import type { ClockLag } from "./clock-lags.ts";
 import { ClusterClock, LEAST_LAG_TICKS, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { PacedBroadcast, RepairContext, RepairState } from "./context.ts";
-import { DoubtfulCopies } from "./doubtful-copies.ts";
+import { ageOf, DoubtfulCopies } from "./doubtful-copies.ts";
 import type { TopicStarts } from "./doubtful-copies.ts";
 import { markOf } from "./eviction-marks.ts";
 import { HandOverSearch } from "./hand-over.ts";
@@ -152,6 +152,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly #obligations: Obligations;
   /** The context of the input that is being handled. */
   #context!: RepairContext;
+  /** The peer that has sent the input that is being handled, or `NO_PEER`. */
+  #sender: PeerId = NO_PEER;
   /** The message that is currently being passed to the inner protocol for spreading. */
   #spreading: LoggedMessage | undefined;
   private roundAt: Instant = NEVER;
@@ -194,7 +196,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#losses = new Losses(shared);
     this.#comparisons = new Comparisons(shared, this.#losses);
     this.#uploads = new Uploads(shared);
-    this.#doubtful = new DoubtfulCopies(clock, repair);
+    this.#doubtful = new DoubtfulCopies(shared, options.known, repair);
     this.#obligations = new Obligations(shared, this.#losses);
     this.#summaries = new SummaryExchange(
       shared,
@@ -241,6 +243,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const context: RepairContext = { now, rng, effects };
     const { links } = this.#shared;
     this.#context = context;
+    this.#sender = input.type === "message" ? input.peer : NO_PEER;
     this.#innerEffects.to(effects);
     if (input.type === "command") return this.#onCommand(input.command, context);
     if (input.type === "message") {
@@ -277,6 +280,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         links.onUp(input.peer, now);
         this.#onSignOfLife(input.peer, now);
         this.#handOver.onLinkUp(input.peer, context);
+        this.#doubtful.onLinkUp(input.peer, context);
         return this.#comparisons.onLinkUp(input.peer, context);
       case "linkFree":
         links.renew(input.peer, now);
@@ -286,6 +290,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         this.#handOver.onLinkDown(input.peer, input.reason, context);
         this.#obligations.onLinkDown(input.peer);
         this.#uploads.onLinkDown(input.peer);
+        this.#doubtful.onLinkDown(input.peer);
         return this.#comparisons.end(input.peer, context);
       default:
     }
@@ -351,6 +356,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         return this.#obligations.onOffer(message, peer, context);
       case "receipt":
         return this.#handOver.onReceipt(message, context);
+      case "askAge":
+        return effects.sendLinked(peer, ageOf(message, this.#shared, context.now));
+      case "age":
+        return this.#doubtful.onAge(message, peer, context);
       default:
         assertNever(message);
     }
@@ -424,8 +433,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   #sweep(context: RepairContext): void {
     const { now, effects } = context;
     this.sweepAt = later(now, SWEEP_MS);
-    for (const copy of this.#doubtful.takeDue(now))
-      if (this.#classify(copy) === "new") this.#onFetched(copy, copy.hops, context);
+    this.#doubtful.sweep(context);
     this.#losses.reportDue(context);
     this.log.trim(now, this.#losses.pendingStamp);
     this.#obligations.expireForgotten();
@@ -436,6 +444,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.#uploads.isRunning(peer) ||
       this.#obligations.isFetching(peer) ||
       this.#handOver.isRunning(peer) ||
+      this.#doubtful.isAsking(peer) ||
       effects.isReceiving?.(peer) === true;
     this.#shared.links.releaseIdle(now, isBusy, effects);
   }
@@ -493,7 +502,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return {
       next: () => this.#spreading as LoggedMessage,
       has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
-      see: (arrival: PublicationId & Partial<Arrival>): BroadcastSighting => {
+      see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
         if (this.#spreading !== undefined) return "new";
         const sighting = this.#classify(arrival);
         // A response to a request (which has an age) does not suggest a loss, because this node may
@@ -501,10 +510,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         if (sighting === "tooManyOrigins" && arrival.ageMs === undefined) {
           this.#losses.suspect(this.#stampOf(arrival), arrival.origin, this.#context);
         }
-        const { now } = this.#context;
-        if (sighting !== "new" || !this.#doubtful.setsAside(arrival, now)) return sighting;
-        this.quiet?.restart(now);
-        return "doubtfulAge";
+        return sighting;
       },
     };
   }
@@ -577,7 +583,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const entry = { origin, epoch, number, topic, payload, hops, since, stamp };
     this.log.add(record, entry, rank, now);
     this.quiet?.restart(now);
-    context.effects.notify(message);
+    if (record === this.log.own || !this.#doubtful.holds(message, this.#sender, context))
+      context.effects.notify(message);
     this.#losses.limitGaps(record, context);
     return entry;
   }

@@ -22,6 +22,8 @@ test("each message keeps its bytes", () => {
     { type: "fetched", ticket: 1, isLast: true, messages: [messageOf("p", 2, 3, 4)] },
     { type: "offer", ticket: 1, fetches: true, closing: "q", unconfirmedSince: 2, rows },
     { type: "receipt", ticket: 1, isConfirmed: false, hasAll: true },
+    { type: "askAge", ticket: 1, origin: "p", epoch: 2, number: 3 },
+    { type: "age", ticket: 1, origin: "p", epoch: 2, number: 3, stamp: 4, ageMs: 5 },
   ];
   const types = reliableMessages(registeredChannel("plumtree"));
   const encoded = messages.map((message) =>
@@ -38,6 +40,8 @@ test("each message keeps its bytes", () => {
     "0862e89301c39198a1700102a17401a1020403",
     "0862e99501c3a171029195a1700192020908919403040506",
     "0862ea9301c2c3",
+    "0862eb9401a1700203",
+    "0862ec9601a17002030405",
   ]);
 });
 

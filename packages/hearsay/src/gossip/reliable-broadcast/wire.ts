@@ -10,11 +10,13 @@
  *     fetched       08 id e8 [ticket, last, [message, …]]
  *     offer         08 id e9 [ticket, fetches, closing origin, unconfirmed since, [row, …]]
  *     receipt       08 id ea [ticket, confirmed, has all]
+ *     askAge        08 id eb [ticket, origin, epoch, number]
+ *     age           08 id ec [ticket, origin, epoch, number, stamp, age]
  *
  *     row           [origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]
  *     message       [origin, epoch, number, topic, hops, payload, age, stamp]
  *
- * Only a summary can be sent as a datagram.
+ * Only a summary can be sent as a datagram. A node of 0.9 is never sent `askAge`.
  * @module
  */
 import {
@@ -35,7 +37,7 @@ import {
   PUBLICATION_FIELDS,
   PUBLICATION_ID_FIELDS,
 } from "../broadcast/publication.ts";
-import type { Publication } from "../broadcast/publication.ts";
+import type { Publication, PublicationId } from "../broadcast/publication.ts";
 import { MAX_CLOCK_LAGS } from "./clock-lags.ts";
 import type { ClockLag, ClockLags } from "./clock-lags.ts";
 import { MAX_MARKS, NO_MARKS, withMarksOf } from "./eviction-marks.ts";
@@ -165,6 +167,20 @@ export interface Receipt {
   readonly hasAll: boolean;
 }
 
+/** Asks for the age of a message. */
+export interface AskAge extends PublicationId {
+  readonly type: "askAge";
+  readonly ticket: number;
+}
+
+/** Describes the first logged message from the requested number on. Without one, `number` is 0. */
+export interface Age extends PublicationId {
+  readonly type: "age";
+  readonly ticket: number;
+  readonly stamp: number;
+  readonly ageMs: number;
+}
+
 export type ReliableMessage =
   | SummaryMessage
   | Compare
@@ -172,7 +188,9 @@ export type ReliableMessage =
   | Fetch
   | Fetched
   | OfferMessage
-  | Receipt;
+  | Receipt
+  | AskAge
+  | Age;
 
 const stamp = (): Field<number> => int(0, GREATEST_STAMP);
 const position = (): Field<number> => int(0);
@@ -260,6 +278,13 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
       ticket,
       isConfirmed: bool(),
       hasAll: bool(),
+    }),
+    channelMessage<AskAge>(channel, 0xeb, "askAge", { ticket, ...PUBLICATION_ID_FIELDS }),
+    channelMessage<Age>(channel, 0xec, "age", {
+      ticket,
+      ...PUBLICATION_ID_FIELDS,
+      stamp: stamp(),
+      ageMs: uint32(),
     }),
   ];
 }

@@ -3,9 +3,11 @@
  * which topics are open.
  * @module
  */
-import { checkNames, checkOptions } from "../../../core/kernel/index.ts";
+import { checkNames, checkOptions, LazyMap } from "../../../core/kernel/index.ts";
 import { nameOfOrigin } from "../../broadcast/index.ts";
 import type { Delivered } from "../../broadcast/index.ts";
+import type { ClusterClock } from "../../reliable-broadcast/cluster-clock.ts";
+import type { TopicStart } from "../../reliable-broadcast/doubtful-copies.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { checkTopicCount } from "../../topic/api/topic-limits.ts";
@@ -34,6 +36,9 @@ export class GossipTopics {
   missed = 0;
   readonly #owner: TopicOwner;
   readonly #open = new Map<string, Topic>();
+  /** The starts of the open topics that want no history. */
+  readonly #starts = new LazyMap<string, TopicStart>();
+  #clock: ClusterClock | undefined;
   #unread: UnreadMessages | undefined;
   #endReason: string | undefined;
 
@@ -46,6 +51,7 @@ export class GossipTopics {
       const topic = this.#open.get(name) as Topic;
       const { published, waiting } = topic.view();
       this.#open.delete(name);
+      this.#starts.delete(name);
       if (topic.hasSubscribed && topic.options.history) this.#unread?.markRead(name);
       if (published + waiting === 0) return;
       await topic.validating;
@@ -62,10 +68,9 @@ export class GossipTopics {
 
   start({ reliable }: RunningGossip): void {
     this.#unread = new UnreadMessages(reliable.log);
-    reliable.consult((name) => {
-      const topic = this.#open.get(name);
-      return topic?.options.history === false ? topic.since : undefined;
-    });
+    this.#clock = reliable.clock;
+    for (const topic of this.#open.values()) this.#noteStart(topic);
+    reliable.consult((name) => this.#starts.get(name));
   }
 
   open<T>(name: string, options: GossipTopicOptions<T>): Topic<T> {
@@ -109,8 +114,14 @@ export class GossipTopics {
     for (const topic of this.#open.values()) await topic.validating;
   }
 
+  #noteStart({ name, options, since }: Topic): void {
+    if (options.history || this.#clock === undefined) return;
+    this.#starts.set(name, { at: since, stamp: this.#clock.stampAt(since) });
+  }
+
   #begin(topic: Topic): void {
     topic.begin();
+    this.#noteStart(topic);
     if (!topic.options.history) return;
     for (const message of this.#unread?.of(topic.name, "others", this.#owner.clock.now()) ?? [])
       topic.deliver(message, nameOfOrigin(message.origin));
