@@ -213,13 +213,13 @@ export class Lifecycle implements ShutdownNode {
   async #joinSeeds(addresses: readonly Address[]): Promise<JoinResult> {
     const result = await this.#exchange(addresses);
     const mismatch = this.#ports.generatedSecret?.mismatch;
-    const stranger = result.failed.find(({ reason }) => reason === "undecryptable");
-    if (mismatch === undefined || stranger === undefined || this.shutdown.hasBegun) return result;
+    const refusal = result.failed.find(({ reason }) => reason === "undecryptable");
+    if (mismatch === undefined || refusal === undefined || this.shutdown.hasBegun) return result;
     const hasCluster = (this.subsystems.readiness.by ?? "alone") !== "alone";
     if (hasCluster || this.#running === undefined || knowsOthers(this.#running.membership)) {
       return result;
     }
-    const message = `this node closes, because it cannot join ${stranger.address}: ${mismatch}`;
+    const message = `this node closes, because it cannot join ${refusal.address}: ${mismatch}`;
     this.#refuse(new HearsayError("ERR_KEY", message, { option: "secret" }));
     return result;
   }
