@@ -49,7 +49,8 @@ export class DormantSnapshots {
   /** A lone node loads nothing, because no member could take a copy. */
   load(limit: number = Infinity): void {
     this.#stores = this.#stores.filter((store) => this.#isDormant(store));
-    if (this.#host.others) for (const store of this.#stores.splice(0, limit)) this.#load(store);
+    if (this.#stores.length === 0 || !this.#host.others) return;
+    for (const store of this.#stores.splice(0, limit)) this.#load(store);
   }
 
   #isDormant(store: string): boolean {
