@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { HearsayNode, ReplicatedMap } from "hearsay";
+import type { EventBuffer, HearsayNode, ReplicatedMap } from "hearsay";
 import * as z from "zod";
 import { createApi, dispatcherOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
@@ -70,9 +70,7 @@ export function readOnlyApi(
  * application's listeners.
  */
 function observed(node: HearsayNode, showValues: boolean): ApiNode {
-  async function* shown(
-    events: ReturnType<HearsayNode["events"]>,
-  ): ReturnType<HearsayNode["events"]> {
+  async function* shown(events: ReturnType<HearsayNode["events"]>): AsyncIterable<unknown> {
     for await (const event of events) {
       const isQuoting = event.type === "trouble" && event.error.code === "ERR_INVALID";
       if (showValues) yield event;
@@ -80,7 +78,8 @@ function observed(node: HearsayNode, showValues: boolean): ApiNode {
       else if (!("payload" in event)) yield event;
     }
   }
-  const events: HearsayNode["events"] = (buffer) => shown(node.events(buffer, { isPassive: true }));
+  const events = (buffer?: Partial<EventBuffer>): AsyncIterable<unknown> =>
+    shown(node.events(buffer, { isPassive: true }));
   return new Proxy(node, {
     get(_, key) {
       const value: unknown = key === "events" ? events : Reflect.get(node, key);

@@ -175,6 +175,7 @@ export type { NodeOptions } from "../node/options/node-options.ts";
 export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";
 export type { TopicEncoding } from "../runtime/encoding/topic-encoding.ts";
 export type { EventBuffer } from "../runtime/events/emitter.ts";
+export type { SubscriptionOptions } from "../runtime/events/subscriptions.ts";
 export type { TroubleEvent } from "../runtime/events/troubles.ts";
 export type { Logger } from "../runtime/host/clock.ts";
 export type { DiscoveryOption } from "../runtime/options/discovery-options.ts";

@@ -20,7 +20,6 @@ import {
   HearsayError,
   later,
   optionError,
-  refuseOptions,
 } from "../core/kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../core/kernel/index.ts";
 import {
@@ -44,7 +43,7 @@ import { bufferOf } from "../runtime/options/option-helpers.ts";
 import { DefinedCalls } from "../cluster/requests/api/defined-requests.ts";
 import type { RequestDefinition, ValueDefinition } from "../runtime/schemas/definitions.ts";
 import type { Written } from "../runtime/schemas/schema.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents } from "../runtime/events/emitter.ts";
 import type { HearsayEvent } from "./events/node-events.ts";
 import type { ReadyBy } from "../gossip/bootstrap/api/readiness.ts";
 import type { Ports } from "../runtime/host/clock.ts";
@@ -93,6 +92,8 @@ import type {
 import type { OverlayView } from "../cluster/topics/api/broadcast-tenants.ts";
 import type { TopicOptions } from "../gossip/topic/api/topic-options.ts";
 import type { Topic, TopicView } from "../gossip/topic/api/topic.ts";
+import { signalOf } from "../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../runtime/events/subscriptions.ts";
 
 /** The result of `node.ping`. */
 export interface PingResult {
@@ -296,18 +297,19 @@ export class HearsayNode<Metadata = unknown> {
    * @returns a function that unregisters `end`
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
-  onClose(name: string, end: () => unknown): Unsubscribe {
-    refuseOptions(arguments[2]);
-    const { calls, shutdown } = this.#life;
+  onClose(name: string, end: () => unknown, options?: SubscriptionOptions): Unsubscribe {
+    const { calls, shutdown, emitter } = this.#life;
     if (typeof end !== "function") throw optionError("end", "a function", end);
-    return shutdown.hooks.add(name, () => calls.detached(end));
+    return emitter.subscriptions.add(signalOf(options), () =>
+      shutdown.hooks.add(name, () => calls.detached(end)),
+    );
   }
 
   /**
    * @internal Like `onClose`, but for hearsay's own packages. The automatic shutdown does not count
    * such a hook as one of the program's hooks.
    */
-  addLibraryHook(name: string, end: () => unknown, hook: LibraryHook = {}): Unsubscribe {
+  addLibraryHook(name: string, end: () => unknown, hook: LibraryHook = {}): () => void {
     const { calls, shutdown } = this.#life;
     return shutdown.hooks.add(name, () => calls.detached(end), hook);
   }
@@ -697,9 +699,10 @@ export class HearsayNode<Metadata = unknown> {
   on<T extends HearsayEvent["type"]>(
     type: T,
     listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
     this.#onCall?.("on");
-    return this.#life.emitter.on(type, listener);
+    return this.#life.emitter.on(type, listener, options);
   }
 
   /**
@@ -709,8 +712,9 @@ export class HearsayNode<Metadata = unknown> {
   once<T extends HearsayEvent["type"]>(
     type: T,
     listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
-    return this.#life.emitter.once(type, listener);
+    return this.#life.emitter.once(type, listener, options);
   }
 
   /** Removes a listener. */
@@ -769,11 +773,12 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION`
    */
   events(
-    buffer: Partial<EventBuffer> = {},
+    buffer: Partial<EventBuffer> & SubscriptionOptions = {},
     options: { readonly isPassive?: boolean } = {},
-  ): AsyncIterableIterator<HearsayEvent | MissedEvents> {
+  ): AsyncIterableIterator<HearsayEvent | MissedEvents> & Disposable {
     const { isPassive = false } = checkOptions(options, { isPassive: true });
-    const limits = checkEventBuffer(bufferOf(this.#options.eventBuffer, buffer));
+    const { signal, ...sizes } = bufferOf(this.#options.eventBuffer, buffer);
+    const limits = { signal, ...checkEventBuffer(sizes) };
     return isPassive ? this.#life.emitter.observe(limits) : this.#life.emitter.events(limits);
   }
 
@@ -788,10 +793,13 @@ export class HearsayNode<Metadata = unknown> {
   handle<Value = unknown, Answer = unknown, AnswerInput = any>(
     name: string | RequestDefinition<Value, Answer, any, AnswerInput>,
     fn: HandlerArgument<Value, Written<Answer, AnswerInput>>,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
     this.#onCall?.("handle");
-    refuseOptions(arguments[2]);
-    return this.#life.subsystems.need("requests").handle(...this.#defined.nameAndHandler(name, fn));
+    const { emitter, subsystems } = this.#life;
+    return emitter.subscriptions.add(signalOf(options), () =>
+      subsystems.need("requests").handle(...this.#defined.nameAndHandler(name, fn)),
+    );
   }
 
   /**
@@ -884,12 +892,17 @@ export class HearsayNode<Metadata = unknown> {
    * and in the order in which its sender sent it, and a slow receiver makes the sender wait
    * (back-pressure). Values other than bytes are sent as JSON, so a `Date` arrives as a string
    * regardless of `T`.
+   * @param options a `signal` closes the channel
    * @throws HearsayError `ERR_OPTION`, also if the channel is already open; `ERR_QUEUE_FULL` if too
    *   many channels are open; `ERR_STATE` after `stop`
    */
-  channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
+  channel<T = unknown>(
+    name: string,
+    listener: ChannelListener<T> = {},
+    options?: SubscriptionOptions,
+  ): ReliableChannel<T> {
     this.#onCall?.("channel");
-    return this.#life.subsystems.need("channels").open(name, listener);
+    return this.#life.subsystems.need("channels").open(name, listener, options);
   }
 
   /**

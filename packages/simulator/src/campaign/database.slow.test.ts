@@ -46,7 +46,7 @@ test.each<[string, string, (node: HearsayNode) => void]>([
   [
     "a watcher gets no changes",
     "the watcher of",
-    (node) => void (mapOf(node).watch = () => () => {}),
+    (node) => void (mapOf(node).watch = () => node.on("join", () => {})),
   ],
   [
     "a replica lacks its keys",

@@ -4,7 +4,6 @@
  * @module
  */
 import { HearsayError, LazyMap, LazySet, optionError } from "../../core/kernel/index.ts";
-import type { Unsubscribe } from "../../runtime/events/emitter.ts";
 import { noop } from "../../runtime/noop.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 
@@ -53,7 +52,7 @@ export class CloseHooks {
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
-  add(name: string, end: () => unknown, library?: LibraryHook): Unsubscribe {
+  add(name: string, end: () => unknown, library?: LibraryHook): () => void {
     if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
     if (typeof end !== "function") throw optionError("end", "a function", end);
     if (this.#hooks.size >= MAX_CLOSING_PARTS) {

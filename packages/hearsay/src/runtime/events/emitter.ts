@@ -7,9 +7,8 @@ import type { OptionTable } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 import type { Calls } from "../calls/calls.ts";
 import { callListener } from "../calls/listener.ts";
-
-/** Removes the listener. You can call it more than once. */
-export type Unsubscribe = () => void;
+import { signalOf, Subscriptions } from "./subscriptions.ts";
+import type { SubscriptionOptions, Unsubscribe } from "./subscriptions.ts";
 
 interface Typed {
   readonly type: string;
@@ -48,7 +47,7 @@ export interface MissedEvents {
   readonly count: number;
 }
 
-interface IteratorLimits<E> extends EventBuffer {
+interface IteratorLimits<E> extends EventBuffer, SubscriptionOptions {
   /**
    * Identifies history events, which arrive in bulk. They count only toward `maxBytes`, and so does
    * an event that arrives before a waiting reader has had a chance to run.
@@ -88,7 +87,11 @@ interface Nested<E> {
   readonly depth: number;
 }
 
+/** The function that ends the subscription of each listener that `off` cannot simply forget. */
+const ENDS = /* @__PURE__ */ new WeakMap<Listener, () => void>();
+
 export class Emitter<E extends Typed> {
+  readonly subscriptions: Subscriptions = new Subscriptions();
   /**
    * For each event type, a map from each registered listener to the function that is actually
    * called. A map that is being dispatched is copied instead of modified.
@@ -139,8 +142,15 @@ export class Emitter<E extends Typed> {
   on<T extends E["type"]>(
     type: T,
     listener: (event: Extract<E, { type: T }>) => void,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
-    return this.#add(type, listener, listener);
+    const signal = signalOf(options);
+    return this.subscriptions.add(signal, (end) => {
+      if (signal === undefined) return this.#add(type, listener, listener);
+      const called = (event: Extract<E, { type: T }>): void => listener(event);
+      ENDS.set(called, end);
+      return this.#add(type, listener, called);
+    });
   }
 
   /** Like `on`, but calls `wrapper` in place of the listener. */
@@ -156,17 +166,21 @@ export class Emitter<E extends Typed> {
   once<T extends E["type"]>(
     type: T,
     listener: (event: Extract<E, { type: T }>) => void,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
-    const off = this.#add(type, listener, (event: Extract<E, { type: T }>) => {
-      off();
-      return listener(event);
+    return this.subscriptions.add(signalOf(options), (end) => {
+      const called = (event: Extract<E, { type: T }>): void => (end(), listener(event));
+      ENDS.set(called, end);
+      return this.#add(type, listener, called);
     });
-    return off;
   }
 
   /** Removes a listener. Does nothing if the listener is not registered. */
   off<T extends E["type"]>(type: T, listener: (event: Extract<E, { type: T }>) => void): void {
+    const called = this.#listeners.get(type)?.get(listener);
+    if (called === undefined) return;
     this.#toChange(type).delete(listener);
+    ENDS.get(called)?.();
   }
 
   /** Whether there is a listener for events of this type. */
@@ -239,7 +253,7 @@ export class Emitter<E extends Typed> {
   events(
     buffer: IteratorLimits<E>,
     onEnd: () => void = noop,
-  ): AsyncIterableIterator<E | MissedEvents> {
+  ): AsyncIterableIterator<E | MissedEvents> & Disposable {
     const period = this.#calls.waits?.begin() ?? 0;
     const ended = (): void => {
       this.#calls.waits?.end(period);
@@ -248,22 +262,30 @@ export class Emitter<E extends Typed> {
     return this.#iterate(buffer, ended);
   }
 
-  #iterate(buffer: IteratorLimits<E>, onEnd: () => void): AsyncIterableIterator<E | MissedEvents> {
+  #iterate(
+    buffer: IteratorLimits<E>,
+    onEnd: () => void,
+  ): AsyncIterableIterator<E | MissedEvents> & Disposable {
     const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, this.#calls, () => {
-      if (this.#iterators.delete(iterator)) onEnd();
+      if (!this.#iterators.delete(iterator)) return;
+      end?.();
+      onEnd();
     });
     this.#iterators.add(iterator);
-    if (this.#isClosed) void iterator.return();
+    const isOver = this.#isClosed || buffer.signal?.aborted === true;
+    const stop = (): void => void iterator.return();
+    const end = isOver ? undefined : this.subscriptions.add(buffer.signal, () => stop);
+    if (isOver) stop();
     return iterator;
   }
 
   /** Like `events`, but for a reader that does not count as a listener. */
-  observe(buffer: EventBuffer): AsyncIterableIterator<E | MissedEvents> {
+  observe(buffer: IteratorLimits<E>): AsyncIterableIterator<E | MissedEvents> & Disposable {
     this.#observers++;
     return this.#iterate(buffer, () => this.#observers--);
   }
 
-  #add(type: string, given: Listener, called: Listener): Unsubscribe {
+  #add(type: string, given: Listener, called: Listener): () => void {
     if (typeof given !== "function") throw optionError("handler", "a function", given);
     this.#toChange(type).set(given, called);
     return () => {
@@ -271,10 +293,11 @@ export class Emitter<E extends Typed> {
     };
   }
 
-  /** Ends every iterator, including those that are created later. */
+  /** Ends every iterator and every subscription with a signal, including later ones. */
   close(): void {
     this.#isClosed = true;
     for (const iterator of this.#iterators) void iterator.return();
+    this.subscriptions.close();
   }
 }
 
@@ -308,6 +331,10 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
 
   [Symbol.asyncIterator](): this {
     return this;
+  }
+
+  [Symbol.dispose](): void {
+    void this.return();
   }
 
   /**

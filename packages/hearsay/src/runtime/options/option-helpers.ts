@@ -2,7 +2,7 @@
  * Types and checks that the option tables of many features share.
  * @module
  */
-import { checkOptions, option, optionError } from "../../core/kernel/index.ts";
+import { checkOptions, checkSignal, option, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions, OptionRow } from "../../core/kernel/index.ts";
 
 /**
@@ -21,11 +21,16 @@ export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
 );
 
 /**
- * Applies the buffer limits that a reader has passed over those of its node.
+ * Applies the buffer limits that a reader has passed over those of its node, and adds its signal.
  * @throws HearsayError `ERR_OPTION`
  */
-export function bufferOf<T extends object>(defaults: T, given: Partial<T>): T {
-  return { ...defaults, ...checkOptions(given, defaults) };
+export function bufferOf<T extends object>(
+  defaults: T,
+  given: Partial<T> & AbortOptions,
+): T & AbortOptions {
+  const options = checkOptions(given, { signal: true, ...defaults });
+  checkSignal(options.signal);
+  return { ...defaults, ...options, signal: options.signal };
 }
 
 /**

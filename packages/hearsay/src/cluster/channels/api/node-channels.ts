@@ -27,6 +27,8 @@ import { ReliableChannel } from "./reliable-channel.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { Membership } from "../../../gossip/swim/index.ts";
 import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import { signalOf } from "../../../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions } from "../../../runtime/events/subscriptions.ts";
 
 type ChannelsHost = SubsystemHost<
   RunningMachine & { readonly channels: Channels; readonly membership: Membership }
@@ -90,10 +92,15 @@ export class NodeChannels implements Subsystem {
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
-  open<T>(name: string, listener: ChannelListener<T>): ReliableChannel<T> {
+  open<T>(
+    name: string,
+    listener: ChannelListener<T>,
+    options?: SubscriptionOptions,
+  ): ReliableChannel<T> {
     const { host, clock, readiness } = this.#dependencies;
     checkShortText("name", name, MAX_CHANNEL_NAME_BYTES);
     checkListener(listener);
+    const signal = signalOf(options);
     if (this.#error !== undefined) throw this.#error;
     if (this.#open.has(name)) throw optionError("name", "a channel that is not open yet", name);
     if (this.#open.size >= MAX_OPEN_CHANNELS) {
@@ -116,6 +123,7 @@ export class NodeChannels implements Subsystem {
     });
     this.#open.set(name, channel as ReliableChannel<never>);
     this.#command({ type: "open", name });
+    channel.closeOn(signal);
     return channel;
   }
 

@@ -23,6 +23,7 @@ import { noop } from "../../../runtime/noop.ts";
 import { encodeArgument } from "../../requests/api/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerDependencies } from "./listener-calls.ts";
+import { Subscriptions } from "../../../runtime/events/subscriptions.ts";
 
 /** What a channel needs from its node. */
 export interface ChannelPorts extends ListenerDependencies {
@@ -87,6 +88,7 @@ export class ReliableChannel<T = unknown> {
    * member after the conversation ended, which are lost.
    */
   readonly #lateValues = new Map<string, number>();
+  readonly #subscriptions = new Subscriptions();
   #latestDown: ChannelDownEvent | undefined;
   /** The values that were sent before the node had found its cluster. */
   #buffered: { values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
@@ -181,6 +183,23 @@ export class ReliableChannel<T = unknown> {
     });
   }
 
+  /** Starts `close`, for `using`. */
+  [Symbol.dispose](): void {
+    void this.close();
+  }
+
+  /** The same as `close`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** @internal */
+  closeOn(signal: AbortOptions["signal"]): void {
+    const close = (): void => void (this.#error === undefined && this.close());
+    if (signal?.aborted === true) close();
+    else this.#subscriptions.add(signal, () => close);
+  }
+
   /** @internal */
   deliver(event: Exclude<ChannelsEvent, { type: "memberFlushed" }>): void {
     if (event.type === "channelValue") return this.#calls.add(event);
@@ -232,6 +251,7 @@ export class ReliableChannel<T = unknown> {
   /** @internal */
   end(error: Error): void {
     this.#error ??= error;
+    this.#subscriptions.close();
     this.#calls.close();
     const unsent = this.#buffered?.values.length ?? 0;
     this.#buffered = undefined;

@@ -14,7 +14,6 @@
 import { HearsayError, LazyMap, LazySet, Waiters } from "../../../core/kernel/index.ts";
 import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { ReliableChannel } from "../../channels/api/reliable-channel.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
@@ -22,6 +21,7 @@ import { memoryOf, PresenceTable } from "./presence-table.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import { Subscriptions } from "../../../runtime/events/subscriptions.ts";
 
 /**
  * The current state of one of the sender's entries. A row with only `ref` means that the entry was
@@ -51,6 +51,7 @@ const MESSAGE_BYTES: number = 256 << 10;
 export const PRESENCE_CHANNEL = "hearsay.presence";
 
 export class NodePresence implements Subsystem {
+  readonly subscriptions: Subscriptions = new Subscriptions();
   readonly table: PresenceTable = new PresenceTable((room) => this.#watchers.has(room));
   readonly calls: Calls;
   readonly #self: string;
@@ -145,7 +146,7 @@ export class NodePresence implements Subsystem {
    * Adds a watcher. It receives only the changes that happen after this call, not the table's
    * current contents.
    */
-  watch(room: string, watcher: Watcher): Unsubscribe {
+  watch(room: string, watcher: Watcher): () => void {
     this.#collect();
     const watchers = this.#watchers.get(room) ?? new Set();
     this.#watchers.set(room, watchers.add(watcher));
@@ -162,6 +163,7 @@ export class NodePresence implements Subsystem {
 
   close(error: Error): void {
     this.#error = error;
+    this.subscriptions.close();
     this.table.clear();
     this.#members.clear();
     this.#changed.resolve();

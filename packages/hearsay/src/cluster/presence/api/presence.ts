@@ -5,8 +5,7 @@
  * @see docs/guides/members.md#presence
  * @module
  */
-import { HearsayError, optionError, refuseOptions } from "../../../core/kernel/index.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import { READY_NAMES } from "../../../runtime/options/ready-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
@@ -14,6 +13,8 @@ import { jsonText } from "../../../runtime/encoding/topic-encoding.ts";
 import type { KeyEntries } from "./key-entries.ts";
 import type { NodePresence } from "./node-presence.ts";
 import type { PresenceChange } from "./presence-table.ts";
+import { signalOf } from "../../../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 /** A key that is present in a room. */
 export interface Present<Meta = unknown> {
@@ -32,8 +33,8 @@ export interface PresenceDiff<Meta = unknown> {
   readonly updates: readonly Present<Meta>[];
 }
 
-/** An entry that this node tracks. */
-export interface Tracked<Meta = unknown> {
+/** An entry that this node tracks. With `using`, it is removed at the end of the block. */
+export interface Tracked<Meta = unknown> extends Disposable {
   /**
    * Replaces the entry's `meta`. It throws the same errors as `track`, and does nothing after
    * `untrack`.
@@ -98,17 +99,23 @@ export class Presence<Meta = unknown> {
    * @throws HearsayError `ERR_OPTION`, also if JSON cannot represent `meta`;
    *   `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
-  track(key: string, meta?: Meta): Tracked<Meta> {
+  track(key: string, meta?: Meta, options?: SubscriptionOptions): Tracked<Meta> {
     checkShortText("key", key, MAX_PRESENCE_KEY_BYTES);
-    let ref: number | undefined = this.#node.track(this.room, key, textOf(meta));
+    const text = textOf(meta);
+    let ref: number | undefined;
+    const untrack = this.#node.subscriptions.add(signalOf(options), () => {
+      const added = (ref = this.#node.track(this.room, key, text));
+      return () => {
+        ref = undefined;
+        this.#node.untrack(added);
+      };
+    });
     return {
       update: (next) => {
         if (ref !== undefined) this.#node.track(this.room, key, textOf(next), ref);
       },
-      untrack: () => {
-        if (ref !== undefined) this.#node.untrack(ref);
-        ref = undefined;
-      },
+      untrack,
+      [Symbol.dispose]: untrack,
     };
   }
 
@@ -137,10 +144,11 @@ export class Presence<Meta = unknown> {
    * @returns a function that removes the watcher
    * @throws HearsayError `ERR_OPTION`
    */
-  watch(watcher: (diff: PresenceDiff<Meta>) => void): Unsubscribe {
-    refuseOptions(arguments[1]);
+  watch(watcher: (diff: PresenceDiff<Meta>) => void, options?: SubscriptionOptions): Unsubscribe {
     if (typeof watcher !== "function") throw optionError("watcher", "a function", watcher);
-    return this.#node.watch(this.room, (changes) => watcher(diffOf(changes)));
+    return this.#node.subscriptions.add(signalOf(options), () =>
+      this.#node.watch(this.room, (changes) => watcher(diffOf(changes))),
+    );
   }
 }
 

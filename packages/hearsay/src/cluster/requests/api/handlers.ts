@@ -21,7 +21,6 @@ import {
 import type { ErrorCode, Thrown } from "../../../core/kernel/index.ts";
 import { MAX_HANDLER_BYTES, UPDATE_REQUESTS } from "../protocol/index.ts";
 import type { RequestReceived, RequestsCommand } from "../protocol/index.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "../../../runtime/options/request-options.ts";
@@ -102,7 +101,7 @@ export class Handlers {
   }
 
   /** @throws HearsayError `ERR_OPTION` */
-  add(name: string, handler: RequestHandler): Unsubscribe {
+  add(name: string, handler: RequestHandler): () => void {
     checkShortText("name", name, MAX_HANDLER_BYTES);
     if (typeof handler !== "function") throw optionError("handler", "a function", handler);
     if (this.#byName.has(name)) throw optionError("name", "a name that has no handler yet", name);

@@ -21,7 +21,6 @@ import type {
   RequestRoute,
 } from "../protocol/index.ts";
 import type { RequestsCommand, RequestsEvent } from "../protocol/index.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
@@ -152,7 +151,7 @@ export class NodeRequests implements Subsystem {
     return { ...this.#stats };
   }
 
-  handle(name: string, handler: RequestHandler): Unsubscribe {
+  handle(name: string, handler: RequestHandler): () => void {
     return this.handlers.add(name, handler);
   }
 

@@ -21,7 +21,6 @@ import {
 import { HearsayError, LazyMap, LazySet, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { hasTags, preferredMember, weightOf } from "../../../cluster/ownership/index.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
@@ -294,7 +293,7 @@ export class Group {
   }
 
   /** Calls back when the view, the lease, the grants or this node's tags may have changed. */
-  watch(watcher: () => void): Unsubscribe {
+  watch(watcher: () => void): () => void {
     this.#watchers.add(watcher);
     return () => void this.#watchers.delete(watcher);
   }
@@ -315,7 +314,7 @@ export class Group {
   }
 
   /** Registers a waiting call of `ring.once`, which is reported if `close` abandons its tick. */
-  addPendingTick(tick: Tick): Unsubscribe {
+  addPendingTick(tick: Tick): () => void {
     this.#pendingTicks.add(tick);
     return () => void this.#pendingTicks.delete(tick);
   }

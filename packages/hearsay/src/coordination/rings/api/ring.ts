@@ -31,7 +31,7 @@ import type { CurrentOwners, NoOwnerReason, Refused } from "../../../cluster/own
 import type { MemberView } from "../../../gossip/swim/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import { bufferOf } from "../../../runtime/options/option-helpers.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents } from "../../../runtime/events/emitter.ts";
 import type { Group } from "../../agreement/api/group.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import { claimInRing, ONCE_OPTIONS } from "../../agreement/api/ticks.ts";
@@ -44,6 +44,7 @@ import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { policyOf, ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
 import type { RingContext } from "./ring-context.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 /** The owner of a key before and after a change. */
 export interface KeyMove {
@@ -217,16 +218,17 @@ export class Ring {
   }
 
   /** Calls `handler` whenever keys move, until you call the returned function. */
-  watch(handler: (change: RingChange) => void): Unsubscribe {
-    refuseOptions(arguments[1]);
-    return this.#emitter.on("moved", handler);
+  watch(handler: (change: RingChange) => void, options?: SubscriptionOptions): Unsubscribe {
+    return this.#emitter.on("moved", handler, options);
   }
 
   /**
    * Returns an async iterator over all future changes. If the reader is too slow and the buffer
    * overflows, the oldest changes are dropped, and a `missed` item reports their number.
    */
-  changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
+  changes(
+    buffer: Partial<EventBuffer> & SubscriptionOptions = {},
+  ): AsyncIterableIterator<RingChange | MissedEvents> & Disposable {
     return this.#emitter.events(bufferOf(this.#rings.buffer, buffer));
   }
 

@@ -15,8 +15,10 @@ import { ONLY_SIGNAL, checkOptions, Waiters } from "../../../core/kernel/index.t
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import { bufferOf } from "../../../runtime/options/option-helpers.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents } from "../../../runtime/events/emitter.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
+import { signalOf } from "../../../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 /** The dependencies that an aggregate requires of its node. */
 export interface AggregateDependencies {
@@ -121,16 +123,18 @@ export class Aggregate {
   }
 
   /** Calls `handler` with every future result, until you call the returned function. */
-  subscribe(handler: (result: AggregateResult) => void): Unsubscribe {
-    this.#begin();
-    const off = this.#emitter.on("aggregated", ({ result }) => handler(result));
-    let subscribed = true;
-    return () => {
-      if (!subscribed) return;
-      subscribed = false;
-      this.#readers--;
-      off();
-    };
+  subscribe(
+    handler: (result: AggregateResult) => void,
+    options?: SubscriptionOptions,
+  ): Unsubscribe {
+    return this.#emitter.subscriptions.add(signalOf(options), () => {
+      this.#begin();
+      const off = this.#emitter.on("aggregated", ({ result }) => handler(result));
+      return () => {
+        this.#readers--;
+        off();
+      };
+    });
   }
 
   /**
@@ -138,7 +142,9 @@ export class Aggregate {
    * slow and the buffer overflows, the oldest results are dropped, and a `missed` item reports
    * their number.
    */
-  results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
+  results(
+    buffer: Partial<EventBuffer> & SubscriptionOptions = {},
+  ): AsyncIterableIterator<Aggregated | MissedEvents> & Disposable {
     const limits = bufferOf(this.#dependencies.buffer, buffer);
     this.#begin();
     return this.#emitter.events(limits, () => {

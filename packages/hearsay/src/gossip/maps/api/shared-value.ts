@@ -21,7 +21,7 @@ import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../protocol/index.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents } from "../../../runtime/events/emitter.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { asObject, bufferOf } from "../../../runtime/options/option-helpers.ts";
@@ -39,6 +39,8 @@ import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import { READY_NAMES } from "../../../runtime/options/ready-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
+import { signalOf } from "../../../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 /** The status of a map, set or counter that a node has open. */
 export interface MapView {
@@ -206,17 +208,15 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /** Calls `handler` for every future change, until you call the returned function. */
-  watch(handler: (change: C) => void): Unsubscribe {
-    refuseOptions(arguments[1]);
-    const offs = this.#types.map((type) => this.#emitter.on(type, handler));
-    this.#watchers++;
-    let watches = true;
-    return () => {
-      if (!watches) return;
-      watches = false;
-      this.#watchers--;
-      for (const off of offs) off();
-    };
+  watch(handler: (change: C) => void, options?: SubscriptionOptions): Unsubscribe {
+    return this.#emitter.subscriptions.add(signalOf(options), () => {
+      const offs = this.#types.map((type) => this.#emitter.on(type, handler));
+      this.#watchers++;
+      return () => {
+        this.#watchers--;
+        for (const off of offs) off();
+      };
+    });
   }
 
   /**
@@ -224,7 +224,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * overflows, the oldest changes are dropped, and a `missed` item reports their number. Read the
    * current values again after such an item.
    */
-  changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
+  changes(
+    buffer: Partial<EventBuffer> & SubscriptionOptions = {},
+  ): AsyncIterableIterator<C | MissedEvents> & Disposable {
     const changes = this.#emitter.events(bufferOf(this.ports.buffer, buffer), () => {
       this.#watchers--;
     });

@@ -38,7 +38,6 @@ import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
 import type { JoinResult } from "../../bootstrap/api/seeds.ts";
 import { EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
 import { NodeEmitter } from "../../../runtime/events/node-emitter.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
@@ -72,6 +71,7 @@ import { watchProcess } from "./gossip-process.ts";
 import { GossipTopics } from "./gossip-topics.ts";
 import type { GossipTopicOptions } from "./gossip-topics.ts";
 import type { RunningGossip } from "./running-gossip.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 /** The events of a gossip node, including the events of your own protocols. */
 export type GossipEvent<Tenants extends readonly Tenant[] = []> =
@@ -300,8 +300,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         readonly type: Type;
       },
     ) => void,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
-    return this.#emitter.on<string>(type, listener as (event: NodeEvent) => void);
+    return this.#emitter.on<string>(type, listener as (event: NodeEvent) => void, options);
   }
 
   /**
@@ -556,6 +557,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       await this.#driver?.stop();
       await this.#starting?.catch(noop);
       this.#troubles.end();
+      this.#emitter.close();
       this.#unwatchProcess?.();
       if (this.#running !== undefined)
         this.#options.logger.info({ name: this.name }, "node stopped");

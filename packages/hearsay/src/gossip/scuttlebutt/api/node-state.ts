@@ -28,13 +28,16 @@ import type {
   ThreeWayExchange,
 } from "../protocol/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents } from "../../../runtime/events/emitter.ts";
 import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
 import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { StateOptions } from "./state-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import { signalOf } from "../../../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
+import { bufferOf } from "../../../runtime/options/option-helpers.ts";
 
 /** A change of a member's state: a key was set or removed. */
 export type StateChange<T> =
@@ -53,7 +56,7 @@ export interface StateSetOptions {
 }
 
 /** Selects the part of the members' state to watch. */
-export interface StateWatchOptions {
+export interface StateWatchOptions extends SubscriptionOptions {
   /** The name of the member to watch. @default all members */
   readonly member?: string;
   /** The key to watch. @default all keys */
@@ -224,18 +227,17 @@ export class NodeState {
     handler: (change: StateChange<T>) => void,
     options: StateWatchOptions = {},
   ): Unsubscribe {
-    checkOptions(options, WATCH_NAMES);
+    const signal = signalOf(checkOptions(options), WATCH_NAMES);
     const filtered = (change: StateChange<unknown>): unknown =>
       isWatched(change, options) && handler(change as StateChange<T>);
-    const offs = [this.#emitter.on("set", filtered), this.#emitter.on("delete", filtered)];
-    this.#watchers++;
-    let watches = true;
-    return () => {
-      if (!watches) return;
-      watches = false;
-      this.#watchers--;
-      for (const off of offs) off();
-    };
+    return this.#emitter.subscriptions.add(signal, () => {
+      const offs = [this.#emitter.on("set", filtered), this.#emitter.on("delete", filtered)];
+      this.#watchers++;
+      return () => {
+        this.#watchers--;
+        for (const off of offs) off();
+      };
+    });
   }
 
   /**
@@ -245,11 +247,12 @@ export class NodeState {
    */
   changes<T = unknown>(
     options: StateWatchOptions & Partial<EventBuffer> = {},
-  ): AsyncIterableIterator<StateChange<T> | MissedEvents> {
+  ): AsyncIterableIterator<StateChange<T> | MissedEvents> & Disposable {
     const defaults = this.#dependencies.buffer;
     const { member, key, ...buffer } = checkOptions(options, { ...WATCH_NAMES, ...defaults });
+    const limits = bufferOf(defaults, buffer);
     this.#watchers++;
-    const all = this.#emitter.events({ ...defaults, ...buffer }, () => {
+    const all = this.#emitter.events(limits, () => {
       this.#watchers--;
     });
     const watched = { ...(member !== undefined && { member }), ...(key !== undefined && { key }) };
@@ -330,6 +333,10 @@ class WatchedChanges<T> implements AsyncIterableIterator<StateChange<T> | Missed
     return this;
   }
 
+  [Symbol.dispose](): void {
+    void this.return();
+  }
+
   async next(): Promise<IteratorResult<StateChange<T> | MissedEvents>> {
     for (;;) {
       const result = await this.#all.next();
@@ -345,7 +352,7 @@ class WatchedChanges<T> implements AsyncIterableIterator<StateChange<T> | Missed
   }
 }
 
-const WATCH_NAMES = { member: true, key: true };
+const WATCH_NAMES = { member: true, key: true, signal: true };
 
 function isWatched(change: StateChange<unknown>, { member, key }: StateWatchOptions): boolean {
   return (

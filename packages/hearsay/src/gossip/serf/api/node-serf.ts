@@ -35,7 +35,6 @@ import type {
   SerfLayer,
 } from "../protocol/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
-import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { noop } from "../../../runtime/noop.ts";
 import {
   checkFilter,
@@ -49,6 +48,7 @@ import { SerfKeys } from "./serf-keys.ts";
 import type { KeyRules } from "./serf-keys.ts";
 import { SerfAnswer, SerfQuery } from "./serf-query.ts";
 import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 type SerfHost = SubsystemHost<
   RunningMachine & { readonly serf: SerfLayer | undefined; dismiss(name: string): void }
@@ -304,11 +304,12 @@ export class NodeSerf {
   on<T extends SerfNotice["type"]>(
     type: T,
     listener: (notice: Extract<SerfNotice, { type: T }>) => void,
+    options?: SubscriptionOptions,
   ): Unsubscribe {
     const isKnown = type === "event" || type === "query";
     if (!isKnown) throw optionError("type", "event or query", type);
     if (typeof listener !== "function") throw optionError("listener", "a function", listener);
-    return this.#emitter.on(type, listener);
+    return this.#emitter.on(type, listener, options);
   }
 
   /** @internal */

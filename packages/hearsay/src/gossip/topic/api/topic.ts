@@ -24,14 +24,14 @@ import {
 import type { AbortOptions, Instant, OptionTable } from "../../../core/kernel/index.ts";
 import { unpackPayloads } from "../../broadcast/packed-payloads.ts";
 import { schemaOf } from "../../../runtime/schemas/schema-encoding.ts";
-import { bufferOf } from "../../../runtime/options/option-helpers.ts";
+import { bufferOf, SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
 import type { SchemaEncoding } from "../../../runtime/schemas/schema-encoding.ts";
 import type { Written } from "../../../runtime/schemas/schema.ts";
 import { valueOf } from "../../../runtime/schemas/validator.ts";
 import { NO_VALUE, ValidationQueue } from "../../../runtime/schemas/validation-queue.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents } from "../../../runtime/events/emitter.ts";
 import { pooledCopyOf } from "../../../runtime/encoding/pooled-copy.ts";
 import { decodeWith } from "../../../runtime/encoding/topic-encoding.ts";
 import { EarlyMessages, MAX_EARLY_BYTES, MAX_EARLY_MS } from "./early-messages.ts";
@@ -44,6 +44,7 @@ import { activeTrace, withinTrace } from "../../../runtime/options/tracing.ts";
 import type { Tracing } from "../../../runtime/options/tracing.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Traced } from "../../../core/codec/index.ts";
+import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
 /**
  * Consecutive messages from one publisher. `number` is the sequence number of the first message.
@@ -87,7 +88,7 @@ export interface MissedMessages extends MissedEvents {
 }
 
 /** Options of `topic.subscribe`. */
-export interface SubscribeOptions {
+export interface SubscribeOptions extends SubscriptionOptions {
   /**
    * Called when messages were lost and no node can retransmit them, or when the handler was too far
    * behind to be called.
@@ -97,7 +98,7 @@ export interface SubscribeOptions {
 }
 
 export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<SubscribeOptions>(
-  { onMissed: option.function(undefined) },
+  { onMissed: option.function(undefined), signal: SIGNAL_OPTION },
   { group: "subscribe" },
 );
 
@@ -309,18 +310,22 @@ export class Topic<T = unknown, Input = any> {
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
     // If `subscribe` is itself passed as a callback, it may get further arguments, such as an
     // index.
-    const { onMissed } = SUBSCRIBE_OPTIONS.resolve(
-      typeof options === "object" ? options : undefined,
+    const { onMissed, signal } = SUBSCRIBE_OPTIONS.resolve(
+      typeof options === "object" ? checkOptions(options) : undefined,
     );
+    return this.#emitter.subscriptions.add(signal, () => this.#subscribe(handler, onMissed));
+  }
+
+  #subscribe(
+    handler: (message: TopicMessage<T>) => void,
+    onMissed: SubscribeOptions["onMissed"],
+  ): () => void {
     const withoutOnMissed = onMissed === undefined ? 1 : 0;
     const off = this.#listen(handler, onMissed);
     const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
-    let subscribed = true;
     this.#withoutOnMissed += withoutOnMissed;
     this.#count(1, onMissed !== undefined);
     return () => {
-      if (!subscribed) return;
-      subscribed = false;
       this.#withoutOnMissed -= withoutOnMissed;
       this.#count(-1);
       off();
@@ -331,7 +336,7 @@ export class Topic<T = unknown, Input = any> {
   #listen(
     handler: (message: TopicMessage<T>) => void,
     onMissed: SubscribeOptions["onMissed"],
-  ): Unsubscribe {
+  ): () => void {
     if (typeof handler !== "function") throw optionError("handler", "a function", handler);
     const readers = this.#openReaders();
     if (readers === undefined) return this.#emitter.on("message", handler);
@@ -363,8 +368,8 @@ export class Topic<T = unknown, Input = any> {
    * `maxBytes`.
    */
   messages(
-    buffer: Partial<EventBuffer> = {},
-  ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
+    buffer: Partial<EventBuffer> & SubscriptionOptions = {},
+  ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> & Disposable {
     const isHistory = (message: object): boolean => HISTORY.has(message);
     const limits = { ...bufferOf(this.#owner.buffer, buffer), isHistory };
     this.#count(1);

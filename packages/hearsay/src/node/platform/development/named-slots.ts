@@ -13,6 +13,8 @@ import { inLoadContext } from "../../../runtime/platform/load-context.ts";
 import { intercept } from "../intercept.ts";
 import type { Method } from "../intercept.ts";
 import { ReplaceableJob } from "./replaceable-job.ts";
+import { signalOf } from "../../../runtime/events/subscriptions.ts";
+import type { SubscriptionOptions } from "../../../runtime/events/subscriptions.ts";
 
 export interface NamedSlot {
   /** Takes the arguments of the node's method, and returns its result. */
@@ -95,12 +97,14 @@ function channelSlot(open: Method, freed: () => void): NamedSlot {
     down: (member, lost) => (members.delete(member), current.down?.(member, lost)),
   };
   return {
-    fill([name, listener = {}]: [string, ChannelListener?]) {
+    fill([name, listener = {}, options]: [string, ChannelListener?, SubscriptionOptions?]) {
+      const signal = signalOf(options);
       current = listener;
       if (channel === undefined) {
         channel = open(name, forwarder) as ReliableChannel<unknown>;
         intercept(channel, "close", (close) => () => (freed(), close()));
       }
+      channel.closeOn(signal);
       // Replay `up` for each member asynchronously, after the caller has received its channel.
       for (const member of members) {
         const replay = (): unknown => listener.up?.(member);
