@@ -89,6 +89,11 @@ const NODE_METHODS: Calls = {
   "ReplicatedSet.values": (node, options) => node.set("set").values(options),
   "Ring.changes": (node, options) => node.ring("x").changes(options),
   "Ring.once": (node, options) => node.ring("x").once("key", options),
+  "Ring.owners": async (node, options) => {
+    const ring = node.ring("lists", { preferenceLists: true });
+    await ring.ready();
+    return ring.owners("key", 3, options);
+  },
   "Ring.ready": (node, options) => node.ring("x").ready(options),
   "SerfKeys.install": (node, options) => node.serf.keys.install(KEY, options),
   "SerfKeys.list": (node, options) => node.serf.keys.list(options),

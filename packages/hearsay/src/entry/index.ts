@@ -53,7 +53,8 @@ export type {
 } from "../coordination/locks/api/single-options.ts";
 export type { RingHalt, RingView } from "../coordination/rings/api/ring-view.ts";
 export { Ring } from "../coordination/rings/api/ring.ts";
-export type { KeyMove, RingChange } from "../coordination/rings/api/ring.ts";
+export type { KeyMove, RingChange } from "../coordination/rings/api/ring-change.ts";
+export type { ListedOwner, OwnersOptions } from "../cluster/ownership/index.ts";
 export type { KeyInput, KeyView } from "../core/codec/index.ts";
 export { HearsayError } from "../core/kernel/index.ts";
 export type {

@@ -409,16 +409,19 @@ export class HearsayNode<Metadata = unknown> {
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
     return this.#life.calls.abortable(async () => {
       const groups = this.#life.subsystems.need("groups");
+      const { rosters } = this.#life.subsystems.need("rings");
       try {
         await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
         void groups.dismiss(name);
       } catch (error) {
         // A ring or a map can wait for a member that the failure detector does not know.
-        const isUnknown = error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER";
+        if (!(error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER")) throw error;
         const isMissed = this.#life.running?.antiEntropy?.misses(name) === true;
-        if (isUnknown && ((await groups.dismiss(name)) || isMissed)) return;
+        const found = await Promise.all([groups.dismiss(name), rosters.remove(name, true)]);
+        if (isMissed || found.includes(true)) return;
         throw error;
       }
+      await rosters.remove(name, false);
       if (this.#life.need().serf === undefined) return;
       const command = { type: "announceGone", name, prune: false } as const;
       await this.#life.request("serf", (id) => ({ ...command, id }));

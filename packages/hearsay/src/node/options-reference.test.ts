@@ -198,6 +198,10 @@ const GROUPS: readonly Group[] = [
     from: [["coordination/agreement/api/ring-options.ts", "RingOptions"]],
   },
   {
+    title: "ring.owners(key, count, options)",
+    from: [["cluster/ownership/preference-lists.ts", "OwnersOptions"]],
+  },
+  {
     title: "node.request(name, key, value, options)",
     intro: "`requestTo`, `stream` and `streamFrom` take the same options.",
     from: [

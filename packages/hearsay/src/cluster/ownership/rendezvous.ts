@@ -26,6 +26,8 @@ export interface WeightedMember {
 interface Group {
   readonly weight: number;
   readonly names: readonly string[];
+  /** The index of each name among all candidates. */
+  readonly places: readonly number[];
   readonly high: Int32Array;
   readonly low: Int32Array;
 }
@@ -95,18 +97,33 @@ export class Rendezvous {
     }
     return best.map(({ name }) => name);
   }
+
+  /**
+   * Returns a finite number for each of `candidates`. The candidates are in line in the order of
+   * these numbers, and of their names if the numbers are equal.
+   */
+  delays(key: string): number[] {
+    const high = highHash(key);
+    const low = lowHash(key);
+    const groups = (this.#groups ??= groupsOf(this.candidates));
+    const delays = Array<number>(this.candidates.length);
+    for (const { places, weight, high: highs, low: lows } of groups) {
+      for (let i = 0; i < places.length; i++) {
+        const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
+        delays[places[i] as number] =
+          groups.length === 1 ? -draw : Math.min(delayOf({ draw, weight }), Number.MAX_VALUE);
+      }
+    }
+    return delays;
+  }
 }
 
 function groupsOf(candidates: readonly WeightedMember[]): Group[] {
-  const byWeight = new Map<number, string[]>();
-  for (const { name, weight } of candidates) {
-    const names = byWeight.get(weight);
-    if (names === undefined) byWeight.set(weight, [name]);
-    else names.push(name);
-  }
-  return Array.from(byWeight, ([weight, names]) => {
+  const byWeight = Map.groupBy(candidates.keys(), (i) => (candidates[i] as WeightedMember).weight);
+  return Array.from(byWeight, ([weight, places]) => {
+    const names = places.map((i) => (candidates[i] as WeightedMember).name);
     const [high, low] = [new Int32Array(names.map(highHash)), new Int32Array(names.map(lowHash))];
-    return { weight, names, high, low };
+    return { weight, names, places, high, low };
   });
 }
 
@@ -129,7 +146,7 @@ function isBefore(a: Ranked, b: Ranked): boolean {
  * Converts a drawn number into an exponentially distributed time whose rate is the weight. The
  * member with the shortest time wins, so each member wins in proportion to its weight.
  */
-function delayOf({ draw, weight }: Ranked): number {
+function delayOf({ draw, weight }: Omit<Ranked, "name">): number {
   return -ln((draw - MIN_DRAW + 0.5) / TWO_32) / weight;
 }
 

@@ -11,6 +11,8 @@ import type { Ports } from "../../runtime/host/clock.ts";
 import { Halts } from "../../coordination/rings/api/halts.ts";
 import { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import { Rings } from "../../coordination/rings/api/rings.ts";
+import type { RosterParts } from "../../coordination/rings/api/rosters.ts";
+import { zonesOf } from "../machine/zones.ts";
 import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
 import { Locks } from "../../coordination/locks/api/locks.ts";
 import { Singles } from "../../coordination/locks/api/singles.ts";
@@ -21,7 +23,7 @@ import { ClusterNameGuard } from "./cluster-name-guard.ts";
 
 type Options = Pick<
   ResolvedNodeOptions,
-  "name" | "cluster" | "discovery" | "database" | "eventBuffer" | "membership"
+  "name" | "cluster" | "discovery" | "database" | "eventBuffer" | "membership" | "zoneTag"
 >;
 
 export interface Ownership {
@@ -36,11 +38,12 @@ export interface Ownership {
 }
 
 export function makeOwnership(
-  { name, cluster, discovery, database, eventBuffer, membership: asked }: Options,
+  { name, cluster, discovery, database, eventBuffer, membership: asked, zoneTag }: Options,
   { clock, rng }: Ports,
   host: NodeSubsystemHost,
   storage: ReplicaStorage | undefined,
   requests: () => NodeRequests | undefined,
+  maps: RosterParts["maps"],
 ): Ownership {
   const membership = resolveMembershipConfig(asked);
   const { leaseMs } = timingOf(membership.probeIntervalMs);
@@ -69,6 +72,8 @@ export function makeOwnership(
     buffer: eventBuffer,
     requests,
     halted,
+    maps,
+    zone: () => zonesOf(host.need().membership, zoneTag)(name),
   });
   const singles = new Singles(rings);
   const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);

@@ -84,14 +84,21 @@ export function makeSubsystems(
   const place = maps?.snapshots;
   const given = typeof place === "string" ? ports.snapshots?.(place) : place;
   const storage = given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock);
-  const ownership = makeOwnership(options, ports, host, storage, () => nodeRequests);
+  const ownership = makeOwnership(
+    options,
+    ports,
+    host,
+    storage,
+    () => nodeRequests,
+    () => sharedMaps,
+  );
   const { rings, readiness } = ownership;
   const sizeLimits: SizeLimits = new SizeLimits(host, ports, {
     channels: () => channels.names,
     durableMaps: () => sharedMaps?.durableMaps ?? [],
     rings: () => ownership.groups.openRings,
   });
-  const sharedMaps =
+  const sharedMaps: Maps<UpdatingNode> | undefined =
     maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness, sizeLimits);
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);

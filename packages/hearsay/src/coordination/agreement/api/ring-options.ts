@@ -31,6 +31,12 @@ export interface RingOptions {
    */
   readonly weightTag?: string;
   /**
+   * Whether the cluster remembers the members that have opened the ring, with their zones, until
+   * they leave or are removed. The options of `ring.owners` need this. Give the members fixed names.
+   * @default false
+   */
+  readonly preferenceLists?: boolean;
+  /**
    * Which sides of a partition continue to assign owners and run work. With `"all"`, every side
    * continues; with `"majority"` or `"listed-majority"`, the side with a majority of the voters;
    * with `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`,
@@ -58,6 +64,7 @@ export interface ResolvedRingOptions extends OwnerRules {
   readonly locks?: "user" | "standby";
   /** Set if the arbiter is the node's database, which then also stores the ticks. */
   readonly claimsRows?: boolean;
+  readonly preferenceLists: boolean;
   /** A string that is equal for equal options. */
   readonly fingerprint: string;
 }
@@ -98,6 +105,7 @@ export const RING_OPTIONS: OptionTable<Resolved<RingOptions>> = callOptionTable<
       (tag) => typeof tag === "string" && tag !== "",
       undefined,
     ),
+    preferenceLists: option.boolean(false),
     policy: POLICY_OPTION,
   },
   { group: "ring" },
@@ -111,16 +119,31 @@ export function resolveRingOptions(
   options: RingOptions,
   inherited?: RingPolicy,
 ): ResolvedRingOptions {
-  const { tags = {}, weightTag, policy: given } = RING_OPTIONS.resolve(asObject(options));
+  const resolved = RING_OPTIONS.resolve(asObject(options));
+  const { tags = {}, weightTag, preferenceLists = false, policy: given } = resolved;
   const chosen = given ?? inherited;
   const policy = chosen ?? "listed-majority";
   const isStrict = chosen !== undefined && chosen !== "all";
   const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
   const rule = ruleOf(policy);
-  const fingerprint = JSON.stringify([sorted, weightTag, chosen ? policyName(chosen) : "default"]);
+  const fingerprint = JSON.stringify([
+    sorted,
+    weightTag,
+    chosen ? policyName(chosen) : "default",
+    ...(preferenceLists ? ["preferenceLists"] : []),
+  ]);
   const own = typeof policy === "object" ? { ...policy } : policy;
   const isDefault = given === undefined;
-  return { tags: new Map(sorted), weightTag, policy: own, rule, isStrict, isDefault, fingerprint };
+  return {
+    tags: new Map(sorted),
+    weightTag,
+    preferenceLists,
+    policy: own,
+    rule,
+    isStrict,
+    isDefault,
+    fingerprint,
+  };
 }
 
 /** Returns a policy as a string, such as `listed-majority`, `arbiter` or `quorum 3`. */

@@ -11,6 +11,7 @@ import type { NodeRequests } from "../../../cluster/requests/api/node-requests.t
 import type { ReportedHalt } from "../../../cluster/diagnosis/api/index.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
 import type { Lasting } from "../../../runtime/events/lasting-troubles.ts";
+import type { Rosters } from "./rosters.ts";
 
 export interface RingContext {
   readonly self: string;
@@ -22,6 +23,9 @@ export interface RingContext {
   readonly joinTime: { readonly isAway: boolean };
   readonly haltMs: number;
   readonly workers: { among(members: readonly MemberView[], ring: string): readonly MemberView[] };
+  readonly rosters: Pick<Rosters, "membersOf">;
+  /** Notifies the watchers of a ring in a microtask. */
+  refreshSoon(ring: { refresh(): void }): void;
   forget(ring: { readonly name: string }): void;
   visibleMembers(): readonly MemberView[];
   reportHalt(message: string, why: string, lasting: Lasting): void;

@@ -1,8 +1,12 @@
 /**
  * A ring determines which live member owns which key. It is created by `node.ring`.
  *
- *     the members that the node sees, ──▶ the owners ──▶ owner, owners, isMine
- *     or with a policy the agreed view        └── if they have changed ──▶ watchers
+ *     the members that the node sees,
+ *     or with a policy the agreed view ──┬──▶ the answers ──▶ owner, owners, isMine
+ *     a pause, the roster ───────────────┘         └── if they have changed ──▶ watchers
+ *
+ * Invariant: every answer comes from `#read`, and the watchers are told of each result of `#read`
+ * that differs from the previous one. So a watcher's last call sees what the ring answers afterwards.
  *
  * @see docs/sharding.md
  * @module
@@ -15,6 +19,7 @@ import {
   checkInteger,
   HearsayError,
   Latch,
+  later,
   optionError,
   refuseOptions,
 } from "../../../core/kernel/index.ts";
@@ -24,10 +29,18 @@ import {
   isLiveMember,
   makeView,
   NO_VIEW,
+  OWNERS_OPTIONS,
   ownerIn,
+  PreferenceLists,
   sameView,
 } from "../../../cluster/ownership/index.ts";
-import type { CurrentOwners, NoOwnerReason, Refused } from "../../../cluster/ownership/index.ts";
+import type {
+  CurrentOwners,
+  ListedOwner,
+  NoOwnerReason,
+  OwnersOptions,
+  Refused,
+} from "../../../cluster/ownership/index.ts";
 import type { MemberView } from "../../../gossip/swim/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import { bufferOf } from "../../../runtime/options/option-helpers.ts";
@@ -41,42 +54,27 @@ import { HaltWatch } from "./halt-watch.ts";
 import type { OwnHalt } from "./ring-context.ts";
 import { LeasedViewSource } from "./leased-view-source.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import { changeOf } from "./ring-change.ts";
+import type { RingAnswers, RingChange } from "./ring-change.ts";
 import { policyOf, ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
 import type { RingContext } from "./ring-context.ts";
 import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
 
-/** The owner of a key before and after a change. */
-export interface KeyMove {
-  /** The previous owner, or `undefined` if this node assigned no owner before the change. */
-  readonly from: string | undefined;
-  /** The new owner, or `undefined` if this node now assigns no owner. */
-  readonly to: string | undefined;
-}
-
-/** A change of a ring, in which keys have moved to other owners. */
-export interface RingChange {
-  readonly type: "moved";
-  readonly ring: string;
-  /** The members that became able to own keys with this change. */
-  readonly joined: readonly string[];
-  /** The members that can no longer own keys. */
-  readonly left: readonly string[];
-  /**
-   * Whether this node now assigns owners. If not, the node must not work on any key, and
-   * `ring.owner` throws an error with the reason.
-   */
-  readonly hasOwners: boolean;
-  /**
-   * Returns the previous and the new owner of a key, or `undefined` if the owner has not changed.
-   */
-  readonly moveOf: (key: string) => KeyMove | undefined;
-}
-
 const PAUSED: Refused<NoOwnerReason> = {
   why: "paused",
   words: "this node was paused, and has not caught up with the cluster yet",
 };
+
+const LOADING: Refused<NoOwnerReason> = {
+  why: "notReady",
+  words:
+    "this node has not received the members of the preference lists yet: wait for ring.ready()",
+};
+const NO_ANSWERS: RingAnswers = { view: NO_VIEW, earlier: [], roster: undefined };
+
+/** How often a ring checks whether its node has caught up after a pause. No event says so. */
+const CATCH_UP_POLL_MS = 10;
 
 /** The maximum number of owners that one call of `ring.owners` returns. */
 const MAX_OWNERS = 65_536;
@@ -108,8 +106,14 @@ export class Ring {
   /** In any other ring, the owners come from the members that the node sees. */
   #seen: CurrentOwners = { view: NO_VIEW, earlier: [] };
   #isSeenStale = true;
-  /** The owners at the time when watchers were last notified. */
-  #notified: CurrentOwners | undefined;
+  /** The latest result of `#read`, with the owners that it was made from. */
+  #answers = NO_ANSWERS;
+  #source: CurrentOwners | undefined;
+  /** The preference lists of `#answers`, which are built at their first use. */
+  #lists: PreferenceLists | undefined;
+  /** The answers at the time when watchers were last notified. */
+  #notified = NO_ANSWERS;
+  #cancelPoll: (() => void) | undefined;
   #isWarned = false;
   #isEnded = false;
   #isClosed = false;
@@ -158,19 +162,22 @@ export class Ring {
   owner(key: string): string {
     const owner = this.#ownerOf(key);
     if (typeof owner === "string") return owner;
-    const message = `ring ${this.name} has no owner here for ${JSON.stringify(key)}: ${owner.words}`;
-    throw new HearsayError("ERR_NO_OWNER", message, { received: owner.why });
+    throw this.#noOwner(key, owner);
   }
 
   /**
    * Returns up to `count` members for a key: the owner, followed by its successors. If the owner
-   * dies, the second member owns the key.
-   * @throws HearsayError as `owner` does
+   * dies, the second member owns the key. With `options`, the result is a preference list of
+   * `{ name, zone, isLive, standIn }`, which can keep failed members and spread over zones.
+   * @throws HearsayError as `owner` does; `ERR_OPTION` for options without `preferenceLists`
    */
-  owners(key: string, count: number): string[] {
+  owners(key: string, count: number, options: OwnersOptions): ListedOwner[];
+  owners(key: string, count: number): string[];
+  owners(key: string, count: number, options?: OwnersOptions): string[] | ListedOwner[] {
     checkInteger("count", count, 1, MAX_OWNERS);
+    if (options !== undefined) return this.#listOf(key, count, OWNERS_OPTIONS.resolve(options));
     this.owner(key);
-    return this.#current().view.owners.owners(key, count);
+    return this.#answers.view.owners.owners(key, count);
   }
 
   /**
@@ -217,7 +224,7 @@ export class Ring {
     return this.#current().view.owners.candidates.map(({ name }) => name);
   }
 
-  /** Calls `handler` whenever keys move, until you call the returned function. */
+  /** Calls `handler` whenever owners or preference lists change, until you call the returned function. */
   watch(handler: (change: RingChange) => void, options?: SubscriptionOptions): Unsubscribe {
     return this.#emitter.on("moved", handler, options);
   }
@@ -305,17 +312,23 @@ export class Ring {
     this.#watch.set(this.#group?.isHalted === true);
     if (this.#group?.hasMetOtherPolicy === true) this.#ready.resolve();
     const before = this.#notified;
-    const now = this.#current();
+    const now = (this.#notified = this.#read());
+    this.#cancelPoll?.();
+    const { clock } = this.#rings;
+    this.#cancelPoll =
+      now.view.refusal === PAUSED
+        ? clock.wake(later(clock.now(), CATCH_UP_POLL_MS), () => this.refresh())
+        : undefined;
     if (now === before) return;
-    this.#notified = now;
     if (now.view.refusal === undefined) this.#ready.resolve();
-    const change = before && this.#changeOf(before, now);
+    const change = changeOf(this.name, this.#rings.self, before, now);
     if (change !== undefined) this.#emitter.emit(change);
   }
 
   /** @internal */
   end(error: Error): void {
     this.#isEnded = true;
+    this.#cancelPoll?.();
     this.#watch.set(false);
     this.#ready.reject(error);
     this.#emitter.close();
@@ -323,18 +336,59 @@ export class Ring {
 
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
-    const owned = this.#current();
-    // A strict ring needs no check for a pause, because its lease expires during the pause.
-    const isAway = this.#leased === undefined && this.#rings.joinTime.isAway;
-    return isAway ? PAUSED : ownerIn(owned, this.#rings.self, key);
+    return ownerIn(this.#current(), this.#rings.self, key);
   }
 
-  /** Returns the same object as long as no key moves. */
-  #current(): CurrentOwners {
+  #listOf(key: string, count: number, options: OwnersOptions): ListedOwner[] {
+    checkKey(key);
+    if (!this.options.preferenceLists) {
+      const message = `the options of owners() need preference lists: open ring ${this.name} with { preferenceLists: true } on every node`;
+      throw new HearsayError("ERR_OPTION", message, { option: "preferenceLists" });
+    }
+    const { view, roster = [] } = this.#current();
+    if (view.refusal !== undefined) throw this.#noOwner(key, view.refusal);
+    this.#lists ??= new PreferenceLists(roster, new Set(this.members));
+    return this.#lists.of(key, count, options);
+  }
+
+  #noOwner(key: string, { why, words }: Refused<NoOwnerReason>): HearsayError {
+    const message = `ring ${this.name} has no owner here for ${JSON.stringify(key)}: ${words}`;
+    return new HearsayError("ERR_NO_OWNER", message, { received: why });
+  }
+
+  /** Returns the answers for a caller, who may be the first to notice a pause or an expired lease. */
+  #current(): RingAnswers {
     if (this.#isClosed) {
       throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
     }
-    if (this.#leased !== undefined) return this.#leased.current();
+    const before = this.#answers;
+    const now = this.#read();
+    if (now !== before && this.#group !== undefined) this.#rings.refreshSoon(this);
+    return now;
+  }
+
+  /** Returns the same object as long as no answer changes. */
+  #read(): RingAnswers {
+    const { joinTime, rosters } = this.#rings;
+    const { preferenceLists } = this.options;
+    const source = this.#leased?.current() ?? this.#seenOwners();
+    const roster = preferenceLists ? rosters.membersOf(this.name) : undefined;
+    // A strict ring needs no check for a pause, because its lease expires during the pause.
+    const refusal =
+      this.#leased === undefined && joinTime.isAway
+        ? PAUSED
+        : (source.view.refusal ?? (preferenceLists && roster === undefined ? LOADING : undefined));
+    const last = this.#answers;
+    if (source === this.#source && roster === last.roster && refusal === last.view.refusal)
+      return last;
+    this.#source = source;
+    this.#lists = undefined;
+    const earlier = refusal === undefined ? source.earlier : [];
+    return (this.#answers = { view: { owners: source.view.owners, refusal }, earlier, roster });
+  }
+
+  /** Returns the same object as long as no key moves. */
+  #seenOwners(): CurrentOwners {
     if (this.#isSeenStale) {
       const rings = this.#rings;
       const isReady = rings.groups.readiness.by !== undefined;
@@ -382,34 +436,6 @@ export class Ring {
       `Set at least ${min} on all nodes`;
     const details = { option: "policy.quorum", expected: `at least ${min}`, received: quorum };
     this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));
-  }
-
-  /** Describes the change between two sets of owners. Returns `undefined` if no key has moved. */
-  #changeOf(before: CurrentOwners, now: CurrentOwners): RingChange | undefined {
-    const weights = new Map(
-      before.view.owners.candidates.map(({ name, weight }) => [name, weight]),
-    );
-    const joined: string[] = [];
-    const wasHeldBack = before.earlier.length > 0 && now.earlier.length < before.earlier.length;
-    let isSame = before.view.refusal?.why === now.view.refusal?.why && !wasHeldBack;
-    for (const { name, weight } of now.view.owners.candidates) {
-      const known = weights.get(name);
-      if (known === undefined) joined.push(name);
-      if (known !== weight) isSame = false;
-      weights.delete(name);
-    }
-    const left = [...weights.keys()];
-    if (isSame && left.length === 0) return undefined;
-    const nameIn = (owned: CurrentOwners, key: string): string | undefined => {
-      const owner = ownerIn(owned, this.#rings.self, key);
-      return typeof owner === "string" ? owner : undefined;
-    };
-    const moveOf = (key: string): KeyMove | undefined => {
-      const [from, to] = [nameIn(before, key), nameIn(now, key)];
-      return from === to ? undefined : { from, to };
-    };
-    const hasOwners = now.view.refusal === undefined;
-    return { type: "moved", ring: this.name, joined, left, hasOwners, moveOf };
   }
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import type { RingOptions } from "../../agreement/api/ring-options.ts";
 import { agreed, DRAINING, MAJORITY, ScriptedRingNode, voter } from "../../test/scripted-node.ts";
 import { Halts } from "./halts.ts";
-import type { RingChange } from "./ring.ts";
+import type { RingChange } from "./ring-change.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, i) => `key ${i}`);
 

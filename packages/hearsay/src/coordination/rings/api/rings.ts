@@ -24,6 +24,8 @@ import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
 import { KeyWorkers } from "./key-workers.ts";
 import { Ring } from "./ring.ts";
+import { Rosters } from "./rosters.ts";
+import type { RosterParts } from "./rosters.ts";
 import {
   arbiterOf,
   checkRingName,
@@ -37,7 +39,7 @@ import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
 import type { Lasting } from "../../../runtime/events/lasting-troubles.ts";
 
-export interface RingsParts {
+export interface RingsParts extends RosterParts {
   readonly self: string;
   readonly groups: Groups;
   readonly database: Pick<DatabaseServices, "arbiter" | "claimTick"> | undefined;
@@ -84,6 +86,7 @@ export class Rings implements Subsystem {
   readonly requests: RingsParts["requests"];
   readonly joinTime: JoinTime;
   readonly workers: KeyWorkers = new KeyWorkers(this);
+  readonly rosters: Rosters;
   /** A halt is reported after this time, which is longer than an election takes. */
   readonly haltMs: number;
   /**
@@ -98,14 +101,15 @@ export class Rings implements Subsystem {
   #defaultRing: Ring | undefined;
   #members: readonly MemberView[] | undefined;
   /** The rings whose watchers the pending microtask notifies. */
-  #stale: Set<Ring> | undefined;
+  #stale: Set<Pick<Ring, "refresh">> | undefined;
   /**
    * The error with which the node was stopped. Rings that are opened afterwards end with this
    * error.
    */
   #ended: Error | undefined;
 
-  constructor({ self, groups, database, rng, membership, buffer, requests, halted }: RingsParts) {
+  constructor(parts: RingsParts) {
+    const { self, groups, database, rng, membership, buffer, requests, halted } = parts;
     this.self = self;
     this.host = groups.host;
     this.clock = groups.clock;
@@ -117,6 +121,13 @@ export class Rings implements Subsystem {
     this.joinTime = new JoinTime(this, membership);
     this.haltMs = 2 * timingOf(membership.probeIntervalMs).leaseMs;
     this.#halted = halted;
+    this.rosters = new Rosters(this.host, parts, {
+      changed: (name) => {
+        const ring = this.find(name);
+        if (ring !== undefined) this.refreshSoon(ring);
+      },
+      failed: (name, error) => this.find(name)?.end(error),
+    });
   }
 
   /** @internal */
@@ -203,6 +214,7 @@ export class Rings implements Subsystem {
   forget({ name }: Pick<Ring, "name">): void {
     this.#open.delete(name);
     this.workers.setOpen(name, false);
+    this.rosters.close(name);
     this.#openWatchers.get(name)?.();
   }
 
@@ -224,6 +236,15 @@ export class Rings implements Subsystem {
   reportHalt(message: string, why: string, lasting: Lasting): void {
     this.#halted();
     this.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }), lasting);
+  }
+
+  refreshSoon(ring: Pick<Ring, "refresh">): void {
+    if (this.#stale !== undefined) return void this.#stale.add(ring);
+    const stale = (this.#stale = new Set([ring]));
+    void Promise.resolve().then(() => {
+      this.#stale = undefined;
+      for (const one of stale) one.refresh();
+    });
   }
 
   views(): RingView[] {
@@ -249,7 +270,7 @@ export class Rings implements Subsystem {
       this.workers.review(names);
       for (const ring of names.flatMap((name) => this.find(name) ?? [])) {
         ring.expire();
-        this.#refreshSoon(ring);
+        this.refreshSoon(ring);
       }
       return true;
     }
@@ -257,6 +278,7 @@ export class Rings implements Subsystem {
     if (!MEMBER_CHANGES.has(event.type)) return false;
     this.joinTime.handleEvent(event);
     this.groups.draining.update((event as MemberEvent).member);
+    this.rosters.review((event as MemberEvent).member.name);
     if (event.type === "join") this.#joinExchanges.memberAdded();
     this.#changed();
     return false;
@@ -276,6 +298,7 @@ export class Rings implements Subsystem {
   /** Gives up this node's keys immediately, before other members learn that it is leaving. */
   leave(): void {
     this.groups.isLeaving = true;
+    this.rosters.leave();
     this.#changed();
   }
 
@@ -313,6 +336,7 @@ export class Rings implements Subsystem {
       const message = `${MAX_RINGS} rings are already open: close those that you no longer need`;
       throw this.host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
     }
+    if (options.preferenceLists && this.#ended === undefined) this.rosters.open(name, options);
     const ring = new Ring(name, options, this, this.groups.open(name, options));
     const open = { ring, users: 0 };
     this.#open.set(name, open);
@@ -323,23 +347,14 @@ export class Rings implements Subsystem {
   }
 
   #router(name: string, options: ResolvedRingOptions): Ring {
-    const ring = new Ring(name, options, this);
+    const ring = new Ring(name, { ...options, preferenceLists: false }, this);
     ring.dependsOnWorkers = false;
     return ring;
   }
 
   #changed(): void {
     this.#invalidate();
-    for (const { ring } of this.#open.values()) this.#refreshSoon(ring);
-  }
-
-  #refreshSoon(ring: Ring): void {
-    if (this.#stale !== undefined) return void this.#stale.add(ring);
-    const stale = (this.#stale = new Set([ring]));
-    void Promise.resolve().then(() => {
-      this.#stale = undefined;
-      for (const one of stale) one.refresh();
-    });
+    for (const { ring } of this.#open.values()) this.refreshSoon(ring);
   }
 
   #invalidate(): void {

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../node/node.ts";
-import type { RingChange } from "../api/ring.ts";
+import type { RingChange } from "../api/ring-change.ts";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
 
 const KEYS: readonly string[] = Array.from({ length: 200 }, (_, i) => `key-${i}`);
