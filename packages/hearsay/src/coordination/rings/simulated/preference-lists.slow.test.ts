@@ -1,6 +1,7 @@
 /** Which members are in the preference lists of a ring, as each node sees them. */
 import { assert, expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cluster.ts";
+import { VirtualDatabase } from "../../../../../simulator/src/programs/virtual-database.ts";
 import type { HearsayNode } from "../../../node/node.ts";
 import type { RingOptions } from "../../agreement/api/ring-options.ts";
 
@@ -195,6 +196,23 @@ test("a ring without preference lists opens no map, even for forceLeave", async 
     await a.forceLeave("b");
     await expect(a.forceLeave("c")).rejects.toMatchObject({ code: "ERR_UNKNOWN_MEMBER" });
     expect(a.maps()).toEqual([]);
+  });
+});
+
+test("a ring with a database keeps a failed member too", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const database = new VirtualDatabase(cluster);
+    const open = (node: HearsayNode) => node.ring("store", { preferenceLists: true }).ready();
+    const [a] = await cluster.form(["a", "b"], { database }, open);
+    await cluster.sleep("10s");
+    cluster.kill("b");
+    await cluster.sleep("1m");
+    const list = a.ring("store").owners("key", 2, BOTH);
+    expect(list.map(({ name, isLive }) => `${name} ${isLive}`).toSorted()).toEqual([
+      "a true",
+      "b false",
+    ]);
   });
 });
 
