@@ -7,7 +7,7 @@
  * A host can take over the address of a dead host, but not the address of a live host.
  * @module
  */
-import { HearsayError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
+import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 
 /** A host with an address. */
@@ -55,5 +55,5 @@ export class AddressBook<T extends AddressOwner> {
 /** Returns 10.0.0.1:7946 for the first host, and so on. */
 export function addressOfIndex(index: number): Address {
   const n = index + 1;
-  return parseAddress(`10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:7946`);
+  return `10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:7946` as Address;
 }

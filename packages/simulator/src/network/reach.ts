@@ -4,6 +4,7 @@
  *     partition   a b │ c d          no host reaches another group
  *     bridge      a b ─ c ─ d e      a group reaches only the adjacent groups
  *     ring        a ─ b ─ c ─ d ─ a  each group reaches its two neighbours
+ *     separation  a b │ c d          a partition in addition to the topology
  *     cut         a ──✕──▶ b         one direction is down, in addition to the topology
  *     flap        a ──?──▶ b         a link that repeatedly goes down and up
  *
@@ -32,17 +33,28 @@ export class Reach {
    * undo a cut.
    */
   readonly #flaps = new Set<Flap>();
+  /** The group of each host, for each separation. */
+  readonly #separations = new Set<ReadonlyMap<number, number>>();
 
   /** Whether every host can reach every other host. */
   get isWhole(): boolean {
-    return this.#places.size === 0 && this.#partitions.size === 0 && this.#flaps.size === 0;
+    return (
+      this.#places.size + this.#separations.size + this.#partitions.size + this.#flaps.size === 0
+    );
   }
 
   /** Sets the topology from groups of hosts, and replaces any earlier topology. */
   shape(shape: Shape, groups: readonly (readonly number[])[]): void {
-    this.#places = new Map(groups.flatMap((hosts, place) => hosts.map((host) => [host, place])));
+    this.#places = placesOf(groups);
     this.#count = groups.length;
     this.#shape = shape;
+  }
+
+  /** Separates groups of hosts until the returned function is called. */
+  separate(groups: readonly (readonly number[])[]): () => void {
+    const places = placesOf(groups);
+    this.#separations.add(places);
+    return () => this.#separations.delete(places);
   }
 
   cut(ways: readonly Way[]): void {
@@ -69,6 +81,7 @@ export class Reach {
   /** Removes the topology and restores all cut links. */
   repair(): void {
     this.#places.clear();
+    this.#separations.clear();
     this.#partitions.clear();
     this.#endFlaps([[ANY_HOST, ANY_HOST]]);
   }
@@ -77,6 +90,9 @@ export class Reach {
     if (from === to) return true;
     if (this.#partitions.get(from, to) === true) return false;
     for (const { isDown, ways } of this.#flaps) if (isDown && ways.get(from, to)) return false;
+    for (const places of this.#separations) {
+      if (places.has(from) && places.has(to) && places.get(from) !== places.get(to)) return false;
+    }
     const own = this.#places.get(from);
     const other = this.#places.get(to);
     if (own === undefined || other === undefined || own === other) return true;
@@ -91,4 +107,8 @@ export class Reach {
       if (flap.ways.size === 0) this.#flaps.delete(flap);
     }
   }
+}
+
+function placesOf(groups: readonly (readonly number[])[]): Map<number, number> {
+  return new Map(groups.flatMap((hosts, place) => hosts.map((host) => [host, place])));
 }

@@ -25,18 +25,18 @@ export class FixedOverlay implements Tenant {
   /** The overlay sends no messages, but only a tenant with a channel is notified of link events. */
   readonly wire: Tenant["wire"] = { channel: registeredChannel(OVERLAY), messages: [] };
   deadline: Instant = NEVER;
-  readonly #neighbours: readonly PeerId[];
+  readonly #neighbours: ReadonlySet<PeerId>;
   readonly #hasLinks: boolean;
   readonly #up = new Set<PeerId>();
 
   constructor(neighbours: readonly PeerId[], hasLinks: boolean) {
-    this.#neighbours = neighbours;
+    this.#neighbours = new Set(neighbours);
     this.#hasLinks = hasLinks;
   }
 
   /** Whether every neighbour has been announced to the protocol. */
   get isReady(): boolean {
-    return !this.#hasLinks || this.#up.size === this.#neighbours.length;
+    return !this.#hasLinks || this.#up.size === this.#neighbours.size;
   }
 
   handle(input: TenantInput, now: Instant, _rng: Rng, effects: TenantEffects): void {
@@ -52,7 +52,7 @@ export class FixedOverlay implements Tenant {
       for (const peer of this.#neighbours) if (!this.#up.has(peer)) effects.link(peer);
     } else if (input.type === "linkUp") {
       const { peer } = input;
-      if (this.#up.has(peer) || !this.#neighbours.includes(peer)) return;
+      if (this.#up.has(peer) || !this.#neighbours.has(peer)) return;
       this.#up.add(peer);
       effects.link(peer);
       effects.signal({ type: "neighbourUp", peer, overlay });

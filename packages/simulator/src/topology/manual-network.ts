@@ -6,6 +6,7 @@
 import type { CommandOf, EventOf } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
 import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import {
+  checkInteger,
   checkNames,
   HearsayError,
   instant,
@@ -31,7 +32,7 @@ import { addressOfIndex } from "../network/address-book.ts";
 import type { Graph } from "../research/overlay/index.ts";
 import { rngOfSeed } from "../time/seed.ts";
 import { unknownNameError } from "../world/fleet.ts";
-import { channelsOf, OVERLAY, resolveTopology, topologyContext } from "./topology.ts";
+import { channelsOf, checkGraph, OVERLAY, topologyContexts } from "./topology.ts";
 import type { TopologyContext } from "./topology.ts";
 
 /** Options of `ManualNetwork`. */
@@ -51,6 +52,9 @@ export type ManualEffect<T extends Tenant = Tenant> = (
   | Exclude<TenantEffect<T["wire"] extends TenantWire<infer M> ? M : Message>, { type: "notify" }>
   | { readonly type: "notify"; readonly event: EventOf<T> }
 ) & { readonly node: string; readonly to: string | undefined };
+
+/** The maximum number of nodes in the complete graph of a `ManualNetwork`, which announces every link. */
+const MAX_COMPLETE_NODES = 5000;
 
 interface ManualNode {
   readonly peer: PeerId;
@@ -78,13 +82,14 @@ export class ManualNetwork<T extends Tenant = Tenant> {
       throw optionError("nodes", "a list of distinct names", nodes);
     }
     if (typeof protocol !== "function") throw optionError("protocol", "a function", protocol);
-    const graph = resolveTopology(topology ?? nodes.length);
-    if (graph.length !== nodes.length)
-      throw optionError("topology", `a graph of ${nodes.length} nodes`, graph.length);
+    if (topology === undefined) checkInteger("nodes.length", nodes.length, 1, MAX_COMPLETE_NODES);
+    else if (checkGraph(topology) !== nodes.length)
+      throw optionError("topology", `a graph of ${nodes.length} nodes`, topology.length);
     this.#rng = rngOfSeed(seed);
     const ids = nodes.map((name, index) => this.#peers.intern(name, addressOfIndex(index)));
+    const contextOf = topologyContexts(topology, this.#peers, ids);
     const contexts = ids.map((peer, index) => {
-      const context = topologyContext(graph, index, this.#peers, ids);
+      const context = contextOf(index);
       const node = { peer, protocol: protocol(context), events: [] };
       this.#nodes.set(context.name, node);
       this.#peers.setChannels(peer, channelsOf(node.protocol));

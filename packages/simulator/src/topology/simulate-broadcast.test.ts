@@ -32,6 +32,14 @@ test("a rumor overcomes loss, delay and duplicates, and a seed repeats the run",
   expect(simulateBroadcast({ ...options, seed: 2 })).not.toEqual(report);
 });
 
+test("a number of nodes gives the same run as the list of all their links", () => {
+  const all = Array.from({ length: 30 }, (_, index) => index);
+  const options = { protocol: rumor, network: { loss: 0.2, jitterMs: 300 } };
+  expect(simulateBroadcast({ ...options, topology: 30 })).toEqual(
+    simulateBroadcast({ ...options, topology: all.map((index) => all.toSpliced(index, 1)) }),
+  );
+});
+
 test("lost messages count, and the network's duplicates do not", () => {
   const options = { topology: 4, protocol: mail, origin: 2 };
   expect(simulateBroadcast({ ...options, network: { loss: 1 }, maxRounds: 3 })).toMatchObject({
@@ -159,6 +167,10 @@ test.each<[string, object]>([
   ["topology", { topology: [] }],
   ["topology[0]", { topology: [[2], [0]] }],
   ["topology[1]", { topology: [[1], [1]] }],
+  ["links", { protocol: flood, topology: 501 }],
+  ["topology", { topology: 501, links: true }],
+  ["topology", { topology: 100_001 }],
+  ["groups", { partitions: [{ groups: [[0, 1], [1]] }] }],
   ["origin", { origin: 2 }],
   ["warmUp", { warmUp: -1 }],
   ["roundMs", { roundMs: 0 }],

@@ -11,23 +11,34 @@ import {
   optionError,
   RELEASE,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Message, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Instant,
+  Message,
+  PeerId,
+  Peers,
+  Rng,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type { PublishCommand } from "../../../hearsay/src/gossip/broadcast/index.ts";
 import { addressOfIndex } from "../network/address-book.ts";
 import type { NetworkCounts } from "../network/network-counts.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
-import { between } from "../network/place.ts";
 import type { Graph } from "../research/overlay/index.ts";
 import { World } from "../world/world.ts";
 import { FixedOverlay } from "./fixed-overlay.ts";
-import { channelsOf, resolveTopology, topologyContext } from "./topology.ts";
+import { channelsOf, checkGraph, topologyContexts } from "./topology.ts";
 import type { TopologyContext } from "./topology.ts";
 
 /** Options of `simulateBroadcast`. */
 export interface BroadcastSimulation {
   /** The random seed, a whole number in `0..2**32-1`. @default 1 */
   readonly seed?: number;
-  /** The neighbours of each node, or a number of nodes that are all neighbours of each other. */
+  /**
+   * The neighbours of each node, or a number of nodes that are all neighbours of each other: at most
+   * 100,000, or 500 with `links`.
+   */
   readonly topology: Graph | number;
   /**
    * Creates the protocol of a node. The protocol must accept the command `publish`, and emit the
@@ -99,13 +110,22 @@ export interface BroadcastReport {
   readonly drops: Readonly<Record<string, number>>;
 }
 
-type Settings = Required<Omit<BroadcastSimulation, "rounds">> & { readonly topology: Graph };
+interface Settings extends Required<Omit<BroadcastSimulation, "rounds" | "topology">> {
+  readonly nodes: number;
+  /** `undefined` for the complete graph. */
+  readonly graph: Graph | undefined;
+}
 
+/** The maximum number of nodes in the complete graph of `simulateBroadcast`. A node takes 12 KB. */
+const MAX_COMPLETE_NODES = 100_000;
+/** The largest complete graph whose pairs of nodes are linked or announced, which is quadratic work. */
+const MAX_LINKED_NODES = 500;
 const MAX_ROUNDS = 1_000_000;
 const MAX_WARM_UP = 1000;
 /** Duplicates, prunes and rumors continue after a message has reached every node. */
 const SETTLING_ROUNDS = 100;
 const nameOf = (index: number): string => `n${index}`;
+const indexesOf = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 
 /**
  * Publishes one message with a broadcast protocol, and returns its reach, rounds and messages.
@@ -113,27 +133,28 @@ const nameOf = (index: number): string => `n${index}`;
  */
 export function simulateBroadcast(options: BroadcastSimulation): BroadcastReport {
   const settings = resolveSettings(options);
-  const { topology, partitions } = settings;
+  const { nodes, partitions } = settings;
   const run = new BroadcastRun(settings);
   const { world, reached } = run;
   const history: BroadcastReport["history"][number][] = [];
   const earlier = run.warmUp();
-  applyPartitions(world, partitions, 0);
+  const applyPartitions = partitioner(world, partitions);
+  applyPartitions(0);
   run.publish();
   for (let round = 1; round <= settings.maxRounds; round++) {
-    if (options.rounds === undefined && reached.size === topology.length) break;
+    if (options.rounds === undefined && reached.size === nodes) break;
     world.run(settings.roundMs);
     history.push({ round, reach: reached.size, messages: run.messages });
-    applyPartitions(world, partitions, round);
+    applyPartitions(round);
   }
   const drops = totalDrops(world);
   if (!run.hasDialed && "noLink" in drops) {
     throw optionError("links", "true, because the protocol sends on links", options.links);
   }
   return {
-    nodes: topology.length,
+    nodes,
     reach: reached.size,
-    unreached: [...topology.keys()].filter((index) => !reached.has(nameOf(index))),
+    unreached: indexesOf(nodes).filter((index) => !reached.has(nameOf(index))),
     rounds: history.length,
     messages: run.messages,
     history,
@@ -157,7 +178,7 @@ class BroadcastRun {
   /** The numbers of all delivered publications, and of those before the latest publication. */
   readonly #numbers = new Set<unknown>();
   #earlierNumbers = new Set<unknown>();
-  #ids: readonly PeerId[] | undefined;
+  #contextOf: ((index: number) => TopologyContext) | undefined;
   #protocolName = "";
 
   constructor(settings: Settings) {
@@ -180,7 +201,7 @@ class BroadcastRun {
         else this.messages += packet.parts.length;
       },
     });
-    for (const index of settings.topology.keys()) this.#add(index);
+    for (let index = 0; index < settings.nodes; index++) this.#add(index);
     for (const overlay of this.#overlays) {
       if (this.world.runUntil(() => overlay.isReady, MINUTE_MS)) continue;
       const message =
@@ -191,11 +212,11 @@ class BroadcastRun {
 
   /** Spreads the earlier messages, and returns the counters that the report must omit. */
   warmUp(): { readonly network?: NetworkCounts; readonly drops?: Record<string, number> } {
-    const { warmUp, topology, maxRounds, roundMs } = this.#settings;
+    const { warmUp, nodes, maxRounds, roundMs } = this.#settings;
     if (warmUp === 0) return {};
     for (let count = 0; count < warmUp; count++) {
       this.publish();
-      this.world.runUntil(() => this.reached.size === topology.length, maxRounds * roundMs);
+      this.world.runUntil(() => this.reached.size === nodes, maxRounds * roundMs);
       this.world.run(SETTLING_ROUNDS * roundMs);
     }
     return { network: this.world.counts, drops: totalDrops(this.world) };
@@ -214,39 +235,66 @@ class BroadcastRun {
   }
 
   #add(index: number): void {
-    const { topology, protocol, links, origin } = this.#settings;
+    const { protocol, links, origin } = this.#settings;
     this.world.add(nameOf(index), {
       tenants: ({ peers }) => {
-        this.#ids ??= topology.map((_, node) => peers.intern(nameOf(node), addressOfIndex(node)));
-        const context = topologyContext(topology, index, peers, this.#ids);
+        const context = (this.#contextOf ??= this.#contexts(peers))(index);
         const tenant = protocol(context);
         peers.setChannels(context.peerOf(index), channelsOf(tenant));
         peers.setRelease(context.peerOf(index), RELEASE);
         if (index === origin) this.#protocolName = tenant.name;
-        const overlay = new FixedOverlay(context.neighbours, links);
+        const overlay = new FixedOverlay(this.#announced(context), links);
         this.#overlays.push(overlay);
-        return [this.#countingLinks(tenant), overlay];
+        return [new LinkCounter(tenant, this), overlay];
       },
     });
   }
 
+  #contexts(peers: Peers): (index: number) => TopologyContext {
+    const { graph, nodes } = this.#settings;
+    const ids = indexesOf(nodes).map((node) => peers.intern(nameOf(node), addressOfIndex(node)));
+    return topologyContexts(graph, peers, ids);
+  }
+
   /**
-   * Wraps a tenant to count the messages that it receives on links. The world cannot count them,
-   * because it sees only the bytes of a link.
+   * The neighbours that get a `neighbourUp` signal. In a large complete graph that is only the next
+   * node, which suffices to notice a protocol that needs `links`.
    */
-  #countingLinks(tenant: Tenant): Tenant {
-    return {
-      name: tenant.name,
-      wire: tenant.wire,
-      get deadline() {
-        return tenant.deadline;
-      },
-      handle: (input, now, rng, effects) => {
-        if (input.type === "message" && input.carrier === "link") this.messages++;
-        tenant.handle(input, now, rng, effects);
-      },
-      handleSession: (input, now, rng, effects) => tenant.handleSession?.(input, now, rng, effects),
-    };
+  #announced({ index, neighbours, peerOf }: TopologyContext): readonly PeerId[] {
+    const { graph, nodes } = this.#settings;
+    if (graph !== undefined || nodes <= MAX_LINKED_NODES) return neighbours;
+    return [peerOf((index + 1) % nodes)];
+  }
+}
+
+/**
+ * Wraps a tenant to count the messages that it receives on links. The world cannot count them,
+ * because it sees only the bytes of a link.
+ */
+class LinkCounter implements Tenant {
+  readonly name: string;
+  readonly wire: Tenant["wire"];
+  readonly #tenant: Tenant;
+  readonly #counts: { messages: number };
+
+  constructor(tenant: Tenant, counts: { messages: number }) {
+    this.name = tenant.name;
+    this.wire = tenant.wire;
+    this.#tenant = tenant;
+    this.#counts = counts;
+  }
+
+  get deadline(): Instant {
+    return this.#tenant.deadline;
+  }
+
+  handle(input: TenantInput, now: Instant, rng: Rng, effects: TenantEffects): void {
+    if (input.type === "message" && input.carrier === "link") this.#counts.messages++;
+    this.#tenant.handle(input, now, rng, effects);
+  }
+
+  handleSession(...args: Parameters<NonNullable<Tenant["handleSession"]>>): void {
+    this.#tenant.handleSession?.(...args);
   }
 }
 
@@ -261,8 +309,9 @@ function resolveSettings(options: BroadcastSimulation): Settings {
   } = options;
   const given = { seed, protocol, links, network, partitions, origin, payload, roundMs, warmUp };
   checkNames(options, { ...given, topology: options.topology, rounds, maxRounds });
-  const topology = resolveTopology(options.topology);
-  const last = topology.length - 1;
+  const nodes = checkTopology(options.topology, links);
+  const graph = typeof options.topology === "number" ? undefined : options.topology;
+  const last = nodes - 1;
   if (typeof protocol !== "function") throw optionError("protocol", "a function", protocol);
   if (!isBytes(payload)) throw optionError("payload", "a Uint8Array", payload);
   if (!(roundMs > 0 && roundMs < Infinity))
@@ -276,42 +325,40 @@ function resolveSettings(options: BroadcastSimulation): Settings {
     if (!Array.isArray(groups) || groups.length < 2)
       throw optionError("groups", "two or more lists of node indexes", groups);
     for (const index of groups.flat()) checkInteger("groups", index, 0, last);
+    if (new Set(groups.flat()).size < groups.flat().length)
+      throw optionError("groups", "lists that name each node at most once", groups);
     checkInteger("fromRound", fromRound, 0, MAX_ROUNDS - 1);
     checkInteger("untilRound", untilRound, fromRound + 1, MAX_ROUNDS);
   }
-  return { ...given, topology, maxRounds: rounds ?? maxRounds };
+  return { ...given, nodes, graph, maxRounds: rounds ?? maxRounds };
 }
 
-/**
- * Starts and heals partitions after a round. Healing a link releases its waiting data immediately,
- * so links between nodes that another partition still separates must stay cut.
- */
-function applyPartitions(world: World, partitions: Settings["partitions"], round: number): void {
-  const active = partitions.filter(
-    ({ fromRound = 0, untilRound = Infinity }) => fromRound <= round && round < untilRound,
-  );
-  for (const { groups, fromRound = 0, untilRound } of partitions) {
-    if (round !== fromRound && round !== untilRound) continue;
-    for (const [at, group] of groups.entries()) {
-      const others = groups.slice(at + 1).flat();
-      for (const node of group) {
-        const separated = new Set(
-          active.flatMap((partition) => separatedFrom(node, partition.groups)),
-        );
-        const changed =
-          round === fromRound ? others : others.filter((other) => !separated.has(other));
-        if (changed.length === 0) continue;
-        const place = between([nameOf(node)], changed.map(nameOf));
-        if (round === fromRound) world.links.cut(place);
-        else world.links.repair(place);
-      }
-    }
+/** Returns the number of nodes. */
+function checkTopology(topology: Graph | number, links: boolean): number {
+  if (typeof topology !== "number") return checkGraph(topology);
+  if (topology > MAX_COMPLETE_NODES) {
+    const rule = `at most ${MAX_COMPLETE_NODES} nodes; use a Crowd for more`;
+    throw optionError("topology", rule, topology);
   }
+  checkInteger("topology", topology, 1, MAX_COMPLETE_NODES);
+  if (!links || topology <= MAX_LINKED_NODES) return topology;
+  const rule = `at most ${MAX_LINKED_NODES} nodes, because links connect every pair; omit links, or pass a sparse graph such as smallWorld()`;
+  throw optionError("topology", rule, topology);
 }
 
-function separatedFrom(node: number, groups: readonly (readonly number[])[]): number[] {
-  const others = groups.filter((group) => !group.includes(node));
-  return others.length === groups.length ? [] : others.flat();
+/** Returns the function that starts and heals partitions after a round. */
+function partitioner(world: World, partitions: Settings["partitions"]): (round: number) => void {
+  const heals: (() => void)[] = [];
+  return (round) => {
+    for (const [at, { groups, fromRound = 0 }] of partitions.entries()) {
+      if (round !== fromRound) continue;
+      heals[at] = world.links.separate(groups.map((group) => group.map(nameOf)));
+    }
+    // Heal last, because a healed link releases its waiting data immediately.
+    for (const [at, { untilRound }] of partitions.entries()) {
+      if (round === untilRound) heals[at]?.();
+    }
+  };
 }
 
 function totalDrops(world: World): Record<string, number> {

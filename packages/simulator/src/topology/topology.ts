@@ -16,6 +16,7 @@ import type {
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { NeighbourSampler } from "../research/overlay/index.ts";
 import type { Graph } from "../research/overlay/index.ts";
+import { CompleteGraph } from "./complete-graph.ts";
 
 /** The argument of the option `protocol` of `ManualNetwork` and `simulateBroadcast`. */
 export interface TopologyContext {
@@ -41,19 +42,8 @@ export interface TopologyContext {
  */
 export const OVERLAY = "hyparview";
 
-/**
- * The maximum number of nodes in a complete graph, which needs quadratic memory. A larger number is
- * refused with `ERR_OPTION`.
- */
-const MAX_COMPLETE_NODES = 5000;
-
-/** Checks a graph, or builds the complete graph of this size. @throws HearsayError `ERR_OPTION` */
-export function resolveTopology(topology: Graph | number): Graph {
-  if (typeof topology === "number") {
-    checkInteger("topology", topology, 1, MAX_COMPLETE_NODES);
-    const all = Array.from({ length: topology }, (_, index) => index);
-    return all.map((index) => all.filter((other) => other !== index));
-  }
+/** Checks a graph, and returns its number of nodes. @throws HearsayError `ERR_OPTION` */
+export function checkGraph(topology: Graph): number {
   if (
     !Array.isArray(topology) ||
     topology.length === 0 ||
@@ -68,23 +58,30 @@ export function resolveTopology(topology: Graph | number): Graph {
       throw optionError(option, "distinct indexes of other nodes", neighbours);
     }
   }
-  return topology;
+  return topology.length;
 }
 
-/** @param ids the peer of each node of the graph */
-export function topologyContext(
-  graph: Graph,
-  index: number,
+/**
+ * Returns the function that creates the context of a node.
+ * @param graph `undefined` for the complete graph
+ * @param ids the peer of each node
+ */
+export function topologyContexts(
+  graph: Graph | undefined,
   peers: Peers,
   ids: readonly PeerId[],
-): TopologyContext {
+): (index: number) => TopologyContext {
   const peerOf = (node: number): PeerId => {
     checkInteger("index", node, 0, ids.length - 1);
     return ids[node] as PeerId;
   };
-  const neighbours = (graph[index] ?? []).map(peerOf);
-  const sampler = new NeighbourSampler(neighbours);
-  return { name: peers.nameOf(peerOf(index)), index, epoch: 1, peers, neighbours, sampler, peerOf };
+  const complete = graph === undefined ? new CompleteGraph(ids) : undefined;
+  return (index) => {
+    const neighbours = complete?.neighboursOf(index) ?? (graph?.[index] ?? []).map(peerOf);
+    const sampler = complete?.samplerOf(index) ?? new NeighbourSampler(neighbours);
+    const name = peers.nameOf(peerOf(index));
+    return { name, index, epoch: 1, peers, neighbours, sampler, peerOf };
+  };
 }
 
 /** The channels that a node with this protocol announces. */
