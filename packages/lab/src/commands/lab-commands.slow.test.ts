@@ -53,7 +53,81 @@ test("hearsay experiment runs with any parameters, and the same seed gives the s
   expect(values.fullMs).toHaveLength(2);
 });
 
+const SMALL_SWIM = [
+  "experiment",
+  "swim",
+  "--n",
+  "8",
+  "--crashes",
+  "1",
+  "--runs",
+  "1",
+  "--workers",
+  "1",
+];
+
+test("--config and --set take lists, and each combination runs with its own options", async () => {
+  const lists = ["--config", "swim,lifeguard", "--set", "suspicion=true,false"];
+  const { status, out } = await hearsay(
+    ...SMALL_SWIM,
+    ...lists,
+    "--set",
+    "indirectChecks=2",
+    "--json",
+  );
+  expect(status).toBe(0);
+  const { cells } = JSON.parse(out) as { cells: object[] };
+  expect(cells).toMatchObject(
+    ["swim", "lifeguard"].flatMap((config) =>
+      [true, false].map((suspicion) => ({
+        swept: { config, suspicion },
+        parameters: { membership: { suspicion, buddy: config === "lifeguard", indirectChecks: 2 } },
+      })),
+    ),
+  );
+});
+
+test("--csv prints nothing but a row for each variant, with the values of --json", async () => {
+  const args = [...SMALL_SWIM, "--set", "suspicionMult=2..3"];
+  const [csv, json] = [await hearsay(...args, "--csv"), await hearsay(...args, "--json")];
+  const { cells } = JSON.parse(json.out) as { cells: { values: { fullMs: [number] } }[] };
+  const [head = [], ...rows] = csv.out
+    .trimEnd()
+    .split("\n")
+    .map((line) => line.split(","));
+  expect(head.slice(0, 2)).toEqual(["suspicionMult", "runs"]);
+  expect(rows.map((row) => [row[0], Number(row[head.indexOf("fullMs")])])).toEqual(
+    cells.map(({ values }, index) => [String(2 + index), expect.closeTo(values.fullMs[0], 5)]),
+  );
+});
+
+test("hearsay experiment broadcast has all protocols in one table", async () => {
+  const { out } = await hearsay(
+    "experiment",
+    "broadcast",
+    "--n",
+    "20",
+    "--runs",
+    "1",
+    "--workers",
+    "1",
+  );
+  const [, table = ""] = out.split("\n\n");
+  expect(
+    table
+      .split("\n")
+      .map((line) => line.split(" ")[0])
+      .join(" "),
+  ).toBe("MEAN push pull pushpull rumor flood plumtree mail mail+repair coordinated tree");
+});
+
 test.each([
+  [["experiment", "swim", "--config", "swim,swam"], /--config: expected one of swim, .*"swam"/u],
+  [["experiment", "swim", "--set", "suspicionMult=2,x"], /--set: .*suspicionMult/u],
+  [["experiment", "swim", "--set", "buddy=true,nacks=true"], /one --set for each option/u],
+  [["experiment", "swim", "--csv", "--json"], /choose one/u],
+  [["experiment", "broadcast", "--protocol", "push,shove"], /--protocol: expected one of push/u],
+  [["experiment", "broadcast", "--protocol", "flood", "--k", "2"], /--k affects none .*; omit it/u],
   [["experiment", "swam"], /PROTOCOL: expected one of swim, .*, got "swam"/u],
   [["experiment", "swim", "crush"], /crush/u],
   [["experiment", "swim", "--n", "1"], /--n: expected 2\.\.65536, got 1/u],

@@ -10,8 +10,8 @@
  *     word     --trouble stop                      --trouble stop,cut
  *     flag     --in-step
  *
- * An experiment with a `membership` parameter also accepts options such as `--config lifeguard` and
- * `--set suspicionMult=5`.
+ * An experiment with a `membership` parameter also accepts options such as
+ * `--config swim,lifeguard` and `--set suspicionMult=3..5`.
  * @module
  */
 import { HearsayError } from "hearsay/kernel";
@@ -22,7 +22,7 @@ import { Option } from "@hearsay/terminal/program";
 import { CONFIGURATION_NAMES, CONFIGURATIONS } from "./configurations.ts";
 import type { ConfigurationName } from "./configurations.ts";
 import type { Experiment } from "./experiment.ts";
-import { tableOf } from "./option-table.ts";
+import { number, tableOf } from "./option-table.ts";
 import type { OptionSpec, OptionTable } from "./option-table.ts";
 
 /** One combination of parameters. `swept` holds the parameters that vary within the sweep. */
@@ -31,7 +31,17 @@ export interface Cell {
   readonly parameters: object;
 }
 
-type Parameterised = Pick<Experiment, "defaults" | "choices" | "docs" | "options" | "check">;
+/** An option with the values that a command gives it. */
+interface Axis {
+  readonly name: string;
+  readonly values: readonly unknown[];
+  readonly apply: (parameters: object, value: unknown) => object;
+}
+
+type Parameterised = Pick<
+  Experiment,
+  "defaults" | "choices" | "docs" | "options" | "check" | "ignores"
+>;
 
 /**
  * The maximum number of combinations of parameters in one experiment command. A larger sweep is
@@ -54,24 +64,35 @@ export function cellsOf(
   flags: Readonly<Record<string, unknown>>,
 ): Cell[] {
   const { defaults } = experiment;
-  let cells: Cell[] = [{ swept: {}, parameters: { ...defaults } }];
-  for (const name of Object.keys(ownTable(experiment))) {
-    const given = flags[name];
-    if (given === undefined) continue;
+  const own = Object.entries(ownTable(experiment)).flatMap(([name, { sweep }]): Axis[] => {
+    const given = flags[name] ?? sweep;
+    if (given === undefined) return [];
     const values = Array.isArray(given) ? (given as unknown[]) : [given];
-    cells = cells.flatMap(({ swept, parameters }) =>
-      values.map((value) => ({
-        swept: values.length > 1 ? { ...swept, [name]: value } : swept,
-        parameters: { ...parameters, [name]: value },
-      })),
+    return [{ name, values, apply: (parameters, value) => ({ ...parameters, [name]: value }) }];
+  });
+  let cells: Cell[] = [{ swept: {}, parameters: { ...defaults } }];
+  for (const axis of [...own, ...membershipAxes(flags)]) {
+    const { name, apply } = axis;
+    const values = [...new Set(axis.values)];
+    const isIgnored = (cell: Cell): boolean => experiment.ignores?.(cell.parameters, name) === true;
+    if (cells.every(isIgnored)) {
+      throw new UsageError(
+        `--${kebab(name)} affects none of the chosen protocols; omit it, or choose a protocol that has this option`,
+      );
+    }
+    cells = cells.flatMap((cell) =>
+      isIgnored(cell)
+        ? [cell]
+        : values.map((value) => ({
+            swept: values.length > 1 ? { ...cell.swept, [name]: value } : cell.swept,
+            parameters: apply(cell.parameters, value),
+          })),
     );
     if (cells.length > MAX_CELLS) {
-      throw new UsageError(`the sweep has more than ${MAX_CELLS} combinations of parameters`);
+      throw new UsageError(
+        `the sweep has more than ${MAX_CELLS} combinations of parameters; give fewer values`,
+      );
     }
-  }
-  if ("membership" in defaults) {
-    const membership = membershipOf(defaults.membership as MembershipOptions, flags);
-    cells = cells.map((cell) => ({ ...cell, parameters: { ...cell.parameters, membership } }));
   }
   for (const { parameters } of cells) check(experiment, parameters);
   return cells;
@@ -98,7 +119,7 @@ function optionOf(name: string, spec: OptionSpec): Option {
   const { kind, doc, choices, default: value } = spec;
   if (kind === "flag") return new Option(flag, doc);
   const choicesText = choices === undefined ? "" : `; ${choices.join(", ")}`;
-  const shown = Array.isArray(value) ? value.join("..") : String(value);
+  const shown = spec.sweep?.join(",") ?? (Array.isArray(value) ? value.join("..") : String(value));
   const text = `${doc}${choicesText}; by default ${shown}`;
   const parse = (given: string): unknown => valuesOf(spec, given, flag);
   return new Option(`${flag} ${PLACEHOLDERS[kind]}`, text).argParser(parse);
@@ -176,10 +197,18 @@ function check(experiment: Parameterised, parameters: object): void {
   if (typeof n === "number" && typeof troubled === "number" && troubled + Number(crashes) >= n) {
     throw expected("--troubled", `less than n (${n}), with --crashes`, troubled);
   }
+  if ("membership" in parameters) {
+    asUsage("--set: ", () => resolveMembershipConfig(parameters.membership as MembershipOptions));
+  }
+  asUsage("", () => experiment.check?.(parameters));
+}
+
+/** Reports the library's refusal of an option as a wrong command line. */
+function asUsage(prefix: string, validate: () => unknown): void {
   try {
-    experiment.check?.(parameters);
+    validate();
   } catch (error) {
-    if (error instanceof HearsayError) throw new UsageError(error.message);
+    if (error instanceof HearsayError) throw new UsageError(prefix + error.message);
     throw error;
   }
 }
@@ -188,38 +217,46 @@ function membershipOptions(): Option[] {
   const several = (text: string, previous: string[] = []): string[] => [...previous, text];
   return [
     new Option(
-      "--config <name>",
-      `of ${CONFIGURATION_NAMES.join(", ")}; by default what the experiment needs`,
+      "--config <names>",
+      `one or more of ${CONFIGURATION_NAMES.join(", ")}; by default what the experiment needs`,
     ),
     new Option(
-      "--set <option=value>",
-      "a membership option, such as suspicionMult=5; repeatable",
+      "--set <option=values>",
+      "a membership option, such as suspicionMult=3..5 or suspicion=true,false; repeatable",
     ).argParser(several),
   ];
 }
 
-function membershipOf(
-  base: MembershipOptions,
-  flags: Readonly<Record<string, unknown>>,
-): MembershipOptions {
+/** Returns the axes of `--config` and of each `--set`, which overrides the configuration. */
+function membershipAxes(flags: Readonly<Record<string, unknown>>): Axis[] {
   const { config, set = [] } = flags as { config?: string; set?: readonly string[] };
-  const chosen = config === undefined ? base : configurationOf(config).membership;
-  const pairs = set.map((pair) => {
-    const cut = pair.indexOf("=");
-    if (cut < 1) throw expected("--set", "option=value", pair);
-    return [pair.slice(0, cut), valueOf(pair.slice(cut + 1))];
+  const axes = set.map((pair): Axis => {
+    const [, name, list] = /^([^=]+)=([^=]*)$/u.exec(pair) ?? [];
+    if (name === undefined || list === undefined) {
+      throw expected("--set", "option=value or option=a,b, with one --set for each option", pair);
+    }
+    const values = list
+      .split(",")
+      .flatMap((part) =>
+        part.includes("..") ? valuesOf(number(0, ""), part, "--set") : [valueOf(part)],
+      );
+    const apply: Axis["apply"] = (parameters, value) => {
+      const { membership } = parameters as { membership: MembershipOptions };
+      return { ...parameters, membership: { ...membership, [name]: value } };
+    };
+    return { name, values, apply };
   });
-  const membership = { ...chosen, ...Object.fromEntries(pairs) } as MembershipOptions;
-  try {
-    resolveMembershipConfig(membership);
-  } catch (error) {
-    if (error instanceof HearsayError) throw new UsageError(`--set: ${error.message}`);
-    throw error;
-  }
-  return membership;
+  // As with every other flag, the last of several values for one option applies.
+  const latest = [...new Map(axes.map((axis) => [axis.name, axis])).values()];
+  if (config === undefined) return latest;
+  const apply: Axis["apply"] = (parameters, name) => ({
+    ...parameters,
+    membership: configurationOf(String(name)).membership,
+  });
+  return [{ name: "config", values: config.split(","), apply }, ...latest];
 }
 
-export function configurationOf(name: string): (typeof CONFIGURATIONS)[ConfigurationName] {
+function configurationOf(name: string): (typeof CONFIGURATIONS)[ConfigurationName] {
   if (!Object.hasOwn(CONFIGURATIONS, name)) {
     throw expected("--config", `one of ${CONFIGURATION_NAMES.join(", ")}`, name);
   }
@@ -245,8 +282,8 @@ export function parseWhole(min: number): (text: string, flag: string) => number 
 
 function valueOf(text: string): unknown {
   if (text === "true" || text === "false") return text === "true";
-  const number = Number(text);
-  return text.trim() === "" || Number.isNaN(number) ? text : number;
+  const value = Number(text);
+  return text.trim() === "" || Number.isNaN(value) ? text : value;
 }
 
 function kebab(name: string): string {

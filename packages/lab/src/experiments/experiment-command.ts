@@ -8,6 +8,7 @@ import { EXIT, expected, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { Command, Option } from "@hearsay/terminal/program";
 import { cellsOf, parameterOptions, parseWhole } from "./arguments.ts";
+import { reportCsv } from "./experiment-csv.ts";
 import { experimentPage } from "./experiment-page.ts";
 import { reportJson, reportText } from "./experiment-report.ts";
 import type { ExperimentReport } from "./experiment-report.ts";
@@ -24,6 +25,7 @@ interface CommonFlags {
   readonly seed: number;
   readonly workers?: number;
   readonly json?: boolean;
+  readonly csv?: boolean;
   readonly html?: string;
 }
 
@@ -81,6 +83,7 @@ function addExperiment(command: Command, experiment: Experiment): Command {
       ),
     )
     .option("--json", "print JSON with every value")
+    .option("--csv", "print CSV with the mean and deviation of each measure")
     .option("--html <file>", "also write an HTML page with plots");
   for (const option of parameterOptions(experiment)) command.addOption(option);
   return command;
@@ -97,7 +100,10 @@ async function run(
   terminal: Terminal,
   args: readonly string[],
 ): Promise<number> {
-  const { runs, seed, workers, json, html } = flags;
+  const { runs, seed, workers, json, csv, html } = flags;
+  if (json === true && csv === true) {
+    throw new UsageError("--json and --csv both print to stdout; choose one of them");
+  }
   const cells = cellsOf(experiment, flags as unknown as Record<string, unknown>);
   if (html !== undefined) checkPageFile(html);
   const list = cells.flatMap(({ parameters }) =>
@@ -113,7 +119,8 @@ async function run(
     return Object.assign({ runs: done.length, values: merge(done) }, cell);
   });
   const report: ExperimentReport = { protocol, experiment, seed, cells: measured };
-  const text = json === true ? JSON.stringify(reportJson(report), finite, 2) : reportText(report);
+  const table = csv === true ? reportCsv : reportText;
+  const text = json === true ? JSON.stringify(reportJson(report), finite, 2) : table(report);
   terminal.stdout.write(`${text}\n`);
   if (html !== undefined) {
     writePageFile(html, experimentPage(report, `hearsay experiment ${args.join(" ")}`));

@@ -16,10 +16,14 @@ export function experimentPage(report: ExperimentReport, command: string): strin
   const { protocol, experiment, cells } = report;
   const isSweep = cells.length > 1;
   const lesson = experiment.lessonOf?.(cells[0]?.parameters ?? {}) ?? experiment.lesson;
+  const omitted =
+    cells.length > COLOURS
+      ? ` A plot has at most ${COLOURS} lines; the table has all results.`
+      : "";
   return htmlPage({
     title: `${protocol} ${experiment.name}`,
     ...(lesson !== undefined && { lesson }),
-    about: `${titleOf(report)}. The protocol code is the same as in production, and runs in virtual time.`,
+    about: `${titleOf(report)}. The protocol code is the same as in production, and runs in virtual time.${omitted}`,
     command,
     machine: thisMachine(),
     legend: isSweep ? cells.slice(0, COLOURS).map((cell) => cellName(cell)) : [],
@@ -51,13 +55,18 @@ function sweepTable({ experiment, cells }: ExperimentReport): PageTable {
 }
 
 function parametersTable({ experiment, cells }: ExperimentReport): PageTable {
-  const swept = cells[0]?.swept ?? {};
   const table = ownTable(experiment);
-  const rows = Object.entries(cells[0]?.parameters ?? {})
-    .filter(([name]) => !(name in swept))
+  const rows = Object.keys(experiment.defaults)
+    .flatMap((name) => {
+      const affected = cells.filter(({ parameters }) => !experiment.ignores?.(parameters, name));
+      const values = affected.map(({ parameters }) =>
+        JSON.stringify(Reflect.get(parameters, name)),
+      );
+      return new Set(values).size === 1 ? [[name, values[0] as string] as const] : [];
+    })
     .map(([name, value]) => [
       name,
-      JSON.stringify(value),
+      value,
       table[name]?.doc ?? "membership options that differ from the defaults",
     ]);
   return {

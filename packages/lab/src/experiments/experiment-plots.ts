@@ -10,7 +10,7 @@
  * @module
  */
 import type { Cell } from "./arguments.ts";
-import { cellName, ownMeasures } from "./experiment-report.ts";
+import { cellName, ownMeasures, valueText } from "./experiment-report.ts";
 import type { ExperimentReport, MeasuredCell } from "./experiment-report.ts";
 import { curvePlot } from "./curve-plot.ts";
 import { valuesOf } from "./experiment.ts";
@@ -134,29 +134,37 @@ function roundStep(min: number): number {
 }
 
 /**
- * Plots each measure against the swept option. If several options are swept, the first is the x
- * axis, and each combination of the others is a line.
+ * Plots each measure against the first numeric option that all cells sweep, with a line for each
+ * combination of the other options. Without such an option, each cell is a bar, because names have
+ * no order that a line could show.
  */
 function sweepPlots(measures: readonly [string, string][], cells: readonly MeasuredCell[]): Plot[] {
-  const [axis = ""] = Object.keys(cells[0]?.swept ?? {});
-  const places = [...new Set(cells.map(({ swept }) => String(swept[axis])))];
+  const options = [...new Set(cells.flatMap(({ swept }) => Object.keys(swept)))];
+  const axis = options.find((name) => cells.every(({ swept }) => typeof swept[name] === "number"));
+  const bars = axis === undefined;
+  const placeOf = ({ swept }: Cell): string => {
+    if (!bars) return String(swept[axis]);
+    return options.length === 1 ? valueText(Object.values(swept)[0]) : cellName({ swept });
+  };
   const rest = ({ swept }: Cell): string => {
+    if (bars) return "";
     const { [axis]: _, ...others } = swept;
     return cellName({ swept: others });
   };
+  const places = [...new Set(cells.map(placeOf))];
   const lines = [...new Set(cells.map(rest))].slice(0, COLOURS);
-  // Use bars for strings, because they have no order that a line could show.
-  const bars = lines.length === 1 && typeof cells[0]?.swept[axis] !== "number";
+  const xLabel = axis ?? options.join(", ");
   const plots = measures.map(([name, meaning]): Plot => ({
     title: meaning,
-    group: `By ${axis}`,
-    xLabel: axis,
+    group: `By ${xLabel}`,
+    xLabel,
     yLabel: `mean ${name}`,
     x: places.map((_, index) => index),
     xNames: places,
+    hasCategories: bars,
     series: lines.map((line, colour) => {
       const summaries = places.map((place) => {
-        const cell = cells.find((one) => String(one.swept[axis]) === place && rest(one) === line);
+        const cell = cells.find((one) => placeOf(one) === place && rest(one) === line);
         return summary(valuesOf(cell?.values ?? {}, name));
       });
       return {

@@ -3,6 +3,7 @@
  *
  *     one set of parameters    a row for each measure, followed by the curves
  *     a sweep                  a row for each measure, and a column for each set of parameters
+ *     a large sweep            a row for each set of parameters, and a column for each measure
  *
  * @module
  */
@@ -27,7 +28,7 @@ export interface MeasuredCell extends Cell {
 }
 
 /**
- * The number of parameter sets that are shown side by side. This constant and the next two are
+ * The maximum number of parameter sets that are shown side by side. This constant and the next two are
  * chosen to fit a terminal.
  */
 const SETS_ABREAST = 6;
@@ -84,11 +85,19 @@ export function ownMeasures(
   return Object.entries(measures).filter(([name]) => !axes.has(name) && hasValues(name));
 }
 
+/** The options whose values are names that need no label. */
+const NAMING = new Set(["protocol", "config"]);
+
 /** The name of a cell: its values of the swept options. */
 export function cellName({ swept }: Pick<Cell, "swept">): string {
   return Object.entries(swept)
-    .map(([name, value]) => `${name} ${Array.isArray(value) ? value.join("..") : String(value)}`)
+    .map(([name, value]) => (NAMING.has(name) ? valueText(value) : `${name} ${valueText(value)}`))
     .join(", ");
+}
+
+/** Formats the value of an option as the command line gives it. */
+export function valueText(value: unknown): string {
+  return Array.isArray(value) ? value.join("..") : String(value);
 }
 
 function summaries(experiment: Experiment, all: Sample): object {
@@ -133,16 +142,20 @@ function curveText(spec: CurveSpec, { measures }: Experiment, cell: MeasuredCell
 }
 
 function sweepText(experiment: Experiment, cells: readonly MeasuredCell[]): string {
-  const blocks: string[] = [];
-  for (let i = 0; i < cells.length; i += SETS_ABREAST) {
-    const some = cells.slice(i, i + SETS_ABREAST);
-    const rows = ownMeasures(experiment, cells).map(([name, meaning]) => {
-      const means = some.map(({ values }) => meanText(valuesOf(values, name)));
-      return [name].concat(means, meaning);
-    });
-    blocks.push(columns(["MEAN (SD)", ...some.map(cellName), "MEANING"], rows));
+  const measures = ownMeasures(experiment, cells);
+  const mean = ({ values }: MeasuredCell, name: string): string => meanText(valuesOf(values, name));
+  if (cells.length <= SETS_ABREAST) {
+    const rows = measures.map(([name, meaning]) =>
+      [name].concat(
+        cells.map((cell) => mean(cell, name)),
+        meaning,
+      ),
+    );
+    return columns(["MEAN (SD)", ...cells.map(cellName), "MEANING"], rows);
   }
-  return blocks.join("\n\n");
+  const names = measures.map(([name]) => name);
+  const rows = cells.map((cell) => [cellName(cell)].concat(names.map((name) => mean(cell, name))));
+  return `${columns(["MEAN (SD)", ...names], rows)}\n\n${columns(["MEASURE", "MEANING"], measures)}`;
 }
 
 export function meanText(values: readonly number[]): string {

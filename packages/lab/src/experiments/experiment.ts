@@ -64,6 +64,8 @@ export interface Experiment<P extends object = object> {
   readonly options?: OptionTable;
   /** Returns the text that replaces `lesson` for these parameters, if there is one. */
   lessonOf?(parameters: P): string | undefined;
+  /** Whether an option has no effect with these parameters, so that a sweep runs them only once. */
+  ignores?(parameters: P, option: string): boolean;
   /** The plots that are shown in addition to the distributions of the measures. */
   readonly plots?: readonly PlotSpec<P>[];
   /**

@@ -17,6 +17,7 @@ import { PUSH_SUM } from "./aggregation/push-sum.ts";
 import { CERTIFICATES } from "./anti-entropy/certificates.ts";
 import { RECONCILE_EXPERIMENTS } from "./anti-entropy/reconcile.ts";
 import { SPREAD } from "./anti-entropy/spread.ts";
+import { COMPARISON } from "./broadcast/comparison.ts";
 import { DETECTOR_ANOMALIES, DETECTOR_LIFE } from "./detection/life.ts";
 import { PHI_EXPERIMENTS } from "./detection/phi.ts";
 import { ROUNDS } from "./detection/rounds.ts";
@@ -33,6 +34,7 @@ import { SWIM_EXPERIMENTS } from "./swim/index.ts";
 export const EXPERIMENTS: Readonly<Record<Protocol, readonly Experiment[]>> = {
   swim: SWIM_EXPERIMENTS,
   hyparview: HYPARVIEW_EXPERIMENTS,
+  broadcast: [COMPARISON] as never,
   plumtree: PLUMTREE_EXPERIMENTS,
   flood: FLOOD_EXPERIMENTS,
   sampling: SAMPLING_EXPERIMENTS,

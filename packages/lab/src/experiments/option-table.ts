@@ -25,6 +25,8 @@ export interface OptionSpec<T = unknown> {
   readonly default: T;
   readonly doc: string;
   readonly choices?: readonly string[];
+  /** The values that a command compares if the option is not given. */
+  readonly sweep?: readonly T[];
   readonly least?: number;
   readonly most?: number;
 }
@@ -71,6 +73,15 @@ export function word<const W extends string>(
 
 export function flag(value: boolean, doc: string): OptionSpec<boolean> {
   return { kind: "flag", default: value, doc };
+}
+
+/** Returns the values of the options in a table, and no other parameters. */
+export function valuesIn<const T extends OptionTable>(
+  table: T,
+  parameters: NoInfer<ParametersOf<T>>,
+): ParametersOf<T> {
+  const values = Object.keys(table).map((name) => [name, parameters[name]]);
+  return Object.fromEntries(values) as ParametersOf<T>;
 }
 
 /** Returns the default value of each option in a table. */

@@ -8,6 +8,7 @@
 export const PROTOCOLS = {
   swim: "crash",
   hyparview: "views",
+  broadcast: "compare",
   plumtree: "spread",
   flood: "spread",
   sampling: "views",
@@ -24,6 +25,7 @@ export const PROTOCOLS = {
 const ABOUT: Readonly<Record<Protocol, string>> = {
   swim: "members probe each other to detect crashes",
   hyparview: "each node keeps a few links, which together connect the cluster",
+  broadcast: "all broadcast protocols, with the same measures",
   plumtree: "broadcasts build a tree, and repair it",
   flood: "broadcasts are sent over all links",
   sampling: "nodes exchange lists of peers",

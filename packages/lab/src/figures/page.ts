@@ -150,18 +150,21 @@ function draw() {
     const width = figure.clientWidth - 24;
     // As many labels as fit.
     const longest = Math.max(...plot.xNames.map((name) => name.length));
-    const nth = Math.ceil((plot.x.length * (longest * 7 + 12)) / (width - 60));
+    const crowding = Math.ceil((plot.x.length * (longest * 7 + 12)) / (width - 60));
+    const isUpright = plot.hasCategories && crowding > 1;
+    const nth = isUpright ? 1 : crowding;
+    const namesHeight = isUpright ? longest * 6.5 + 20 : 30;
     const isDense = plot.x.length > 40;
     const margin = plot.bars ? 0.5 : 0.25;
     const isAlone = plot.series.filter(({ dashed }) => !dashed).length === 1;
     const inkOf = ({ colour: own }, index) => colour("--s" + (isAlone ? 4 : own ?? index));
     new uPlot({
       width,
-      height: 240,
+      height: 210 + namesHeight,
       cursor: { y: false, points: { size: 8 } },
       scales: { x: { time: false, range: () => [-margin, plot.x.length - 1 + margin] }, y: scale },
       axes: [
-        { ...axis, label: plot.xLabel, labelSize: 20, size: 30, splits: () => plot.x.filter((_, index) => index % nth === 0), values: () => plot.xNames.filter((_, index) => index % nth === 0) },
+        { ...axis, label: plot.xLabel, labelSize: 20, size: namesHeight, rotate: isUpright ? 90 : 0, splits: () => plot.x.filter((_, index) => index % nth === 0), values: () => plot.xNames.filter((_, index) => index % nth === 0) },
         { ...axis, size: 56, values: (_, ticks) => ticks.map(short), ...valueAxis },
       ],
       series: [{}, ...plot.series.map((one, index) => ({

@@ -18,6 +18,8 @@ export interface Plot {
   readonly scale: "linear" | "wide" | "log";
   /** Whether the plot has its own legend, instead of using the legend of the page. */
   readonly hasLegend?: boolean;
+  /** Whether the positions are categories, whose labels must all be shown. */
+  readonly hasCategories?: boolean;
   /** Whether the plot is drawn as a bar chart. */
   readonly bars?: boolean;
 }

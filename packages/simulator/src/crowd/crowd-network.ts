@@ -45,6 +45,12 @@ export interface CrowdNetworkOptions {
    * @default 0
    */
   readonly brokenAfterMs?: number;
+  /**
+   * If set, `loss` also applies to links. A lost message is sent again after this time, which
+   * doubles with each attempt, as in TCP.
+   * @internal
+   */
+  readonly retransmitMs?: number;
   /** Called for every message when it is sent. */
   readonly onMessage?: (from: PeerId, to: PeerId, message: Message) => void;
 }
@@ -68,6 +74,9 @@ export interface NetworkSurroundings {
   schedule(at: number, arrival: Arrival): void;
 }
 
+/** Linux's `tcp_retries2`. The last attempt always arrives, hours after the first. */
+const RETRANSMISSIONS = 15;
+
 export class CrowdNetwork implements ArrivalTarget {
   readonly links: CrowdLinks = new CrowdLinks();
   readonly peers: CrowdPeers;
@@ -79,6 +88,7 @@ export class CrowdNetwork implements ArrivalTarget {
   readonly #loss: number;
   readonly #noticesAtOnce: boolean;
   readonly #brokenAfterMs: number;
+  readonly #retransmitMs: number;
   readonly #onMessage: CrowdNetworkOptions["onMessage"];
   #sent = 0;
   #delivered = 0;
@@ -105,6 +115,7 @@ export class CrowdNetwork implements ArrivalTarget {
     this.#loss = loss;
     this.#noticesAtOnce = brokenLinks === "atOnce";
     this.#brokenAfterMs = brokenAfterMs;
+    this.#retransmitMs = options.retransmitMs ?? 0;
     this.#onMessage = options.onMessage;
   }
 
@@ -150,7 +161,15 @@ export class CrowdNetwork implements ArrivalTarget {
   linked(from: PeerId, end: LinkEnd, tenant: number, message: Message): void {
     this.#sent++;
     this.#onMessage?.(from, end.peer, message);
-    this.reply(new LinkedArrival(from, end, tenant, message), end);
+    let delayMs = 0;
+    for (let left = this.#retransmitMs > 0 ? RETRANSMISSIONS : 0; left > 0; left--) {
+      if (this.#lossRng.unit() >= this.#loss) break;
+      delayMs = 2 * delayMs + this.#retransmitMs;
+      this.#lost++;
+      this.#sent++;
+      this.#onMessage?.(from, end.peer, message);
+    }
+    this.reply(new LinkedArrival(from, end, tenant, message), end, delayMs);
   }
 
   /** Creates the dialer's end of a link and sends the connection attempt. */
@@ -211,8 +230,8 @@ export class CrowdNetwork implements ArrivalTarget {
     if (this.#noticesAtOnce) this.broken(node, end, remoteEnd);
   }
 
-  reply(arrival: Arrival, end?: LinkEnd): void {
-    let at = this.#around.now() + this.#latency();
+  reply(arrival: Arrival, end?: LinkEnd, delayMs = 0): void {
+    let at = this.#around.now() + delayMs + this.#latency();
     if (end !== undefined) {
       at = Math.max(at, end.arrivesAt);
       end.arrivesAt = at;

@@ -102,6 +102,7 @@ const CROWD_OPTIONS = optionNames<CrowdOptions>({
   loss: "a number in 0..1",
   brokenLinks: "atOnce or whenUsed",
   brokenAfterMs: "ms",
+  retransmitMs: "ms",
   tenants: "a function",
   machines: "a function",
   onEvent: "a function",

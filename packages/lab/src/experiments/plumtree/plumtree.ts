@@ -7,12 +7,12 @@ import { PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "hearsay/internal";
 import type { PlumtreeConfig } from "hearsay/broadcast";
 import { broadcastExperiment } from "../crowd/broadcast.ts";
 import type { Experiment } from "../experiment.ts";
-import { flag, number, whole, word } from "../option-table.ts";
-import type { OptionSpec } from "../option-table.ts";
+import { flag, number, valuesIn, whole, word } from "../option-table.ts";
+import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
 const D = PLUMTREE_DEFAULTS;
 
-const OPTIONS = {
+export const PLUMTREE_OPTIONS = {
   trees: word(D.trees, ["one", "each"], "one tree, as in the paper, or one for each publisher"),
   graftAfterMs: number(D.graftAfterMs, "time from announcement to graft (timeout 1), ms"),
   graftAgainMs: number(
@@ -34,18 +34,20 @@ const OPTIONS = {
   maxOrigins: whole(D.maxOrigins, "origins whose publications are remembered"),
 } satisfies Record<keyof PlumtreeConfig, OptionSpec>;
 
+export function plumtreeConfig(parameters: ParametersOf<typeof PLUMTREE_OPTIONS>): PlumtreeConfig {
+  return resolvePlumtreeConfig(valuesIn(PLUMTREE_OPTIONS, parameters));
+}
+
 const SPREAD = broadcastExperiment({
   name: "spread",
   description: "broadcasts on Plumtree's tree over an overlay, one in each cycle",
-  options: OPTIONS,
+  options: PLUMTREE_OPTIONS,
   lesson:
     "The first message floods all links. A link that delivers a duplicate is pruned, and the remaining links form a tree, so each later message needs only one copy per node. The pruned links carry announcements, which repair the tree when nodes crash.",
   payloads: ["gossip"],
   eager: (tenant) => (tenant as Plumtree).eager,
   tenants: (parameters, overlay) => {
-    const names = Object.keys(OPTIONS) as (keyof PlumtreeConfig)[];
-    const given = Object.fromEntries(names.map((option) => [option, parameters[option]]));
-    const config = resolvePlumtreeConfig(given);
+    const config = plumtreeConfig(parameters);
     return ({ name }) => new Plumtree({ name, epoch: 1, overlay, config });
   },
 });

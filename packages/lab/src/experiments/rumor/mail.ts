@@ -15,19 +15,19 @@ import { NO_PEER } from "hearsay/kernel";
 import type { Message, PeerId, PeerSampler } from "hearsay/kernel";
 import { experiment } from "../experiment.ts";
 import type { Experiment } from "../experiment.ts";
-import { whole, word } from "../option-table.ts";
+import { valuesIn, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 import { Epidemic, EPIDEMIC_MEASURES, EPIDEMIC_OPTIONS } from "./epidemic.ts";
 import type { EpidemicProtocol } from "./epidemic.ts";
 
-const MAIL_OPTIONS = {
+export const MAIL_OPTIONS = {
   burst: whole(0, "packets sent at once; 0 for all"),
   burstMs: whole(MAIL_DEFAULTS.burstMs, "time between two such bursts, ms", { least: 1 }),
   packetBytes: whole(MAIL_DEFAULTS.packetBytes, "size of a packet, bytes"),
   maxOrigins: whole(MAIL_DEFAULTS.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof MailConfig, OptionSpec>;
 
-const TREE_OPTIONS = {
+const TREE_CONFIG = {
   repair: word(TREE_DEFAULTS.repair, ["ack", "nak", "none"], "how the tree repairs packet loss"),
   retryMs: whole(TREE_DEFAULTS.retryMs, "time until something is sent or requested again, ms"),
   maxTries: whole(TREE_DEFAULTS.maxTries, "maximum number of attempts"),
@@ -41,12 +41,13 @@ const TREE_OPTIONS = {
   maxOrigins: whole(TREE_DEFAULTS.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof TreeConfig, OptionSpec>;
 
-const MAIL = { ...EPIDEMIC_OPTIONS, ...MAIL_OPTIONS };
-const TREE = {
-  ...EPIDEMIC_OPTIONS,
-  ...TREE_OPTIONS,
+export const TREE_OPTIONS = {
+  ...TREE_CONFIG,
   branching: whole(2, "children of a node in the tree", { least: 1 }),
 };
+
+const MAIL = { ...EPIDEMIC_OPTIONS, ...MAIL_OPTIONS };
+const TREE = { ...EPIDEMIC_OPTIONS, ...TREE_OPTIONS };
 
 const COPIES: ReadonlySet<string> = new Set(["mail", "post", "copy", "leaf"]);
 
@@ -69,18 +70,22 @@ function protocolOf(
   };
 }
 
-function mailConfig({
+export function mailConfig({
   burst,
   burstMs,
   packetBytes,
   maxOrigins,
-}: ParametersOf<typeof MAIL_OPTIONS>) {
+}: ParametersOf<typeof MAIL_OPTIONS>): MailConfig {
   return resolveMailConfig({
     burst: burst === 0 ? Infinity : burst,
     burstMs,
     packetBytes,
     maxOrigins,
   });
+}
+
+export function treeConfig(parameters: ParametersOf<typeof TREE_OPTIONS>): TreeConfig {
+  return resolveTreeConfig(valuesIn(TREE_CONFIG, parameters));
 }
 
 function mailEpidemic(parameters: ParametersOf<typeof MAIL>, seed: number): Epidemic {
@@ -102,10 +107,7 @@ function coordinatedEpidemic(parameters: ParametersOf<typeof MAIL>, seed: number
 
 function treeEpidemic(parameters: ParametersOf<typeof TREE>, seed: number): Epidemic {
   const { n, branching, repairMs } = parameters;
-  const names = Object.keys(TREE_OPTIONS) as (keyof TreeConfig)[];
-  const config = resolveTreeConfig(
-    Object.fromEntries(names.map((name) => [name, parameters[name]])),
-  );
+  const config = treeConfig(parameters);
   const of = protocolOf((name, self) => {
     const branches = branchesOf(self, n, branching) as PeerId[];
     return new SpanningTree({ name, epoch: 1, branches, config }) as never;

@@ -8,7 +8,7 @@ import type { RumorConfig, RumorExpiry } from "hearsay/broadcast";
 import type { Tenant } from "hearsay/kernel";
 import { experiment } from "../experiment.ts";
 import type { Experiment, PlotSpec } from "../experiment.ts";
-import { flag, whole, word } from "../option-table.ts";
+import { flag, valuesIn, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 import { Epidemic, EPIDEMIC_MEASURES, EPIDEMIC_OPTIONS, EPIDEMIC_STATES } from "./epidemic.ts";
 import type { EpidemicProtocol } from "./epidemic.ts";
@@ -19,7 +19,7 @@ const D = RUMOR_DEFAULTS;
  * There is no option for `intervalMs`, because the protocol's interval is the cycle length of the
  * experiment.
  */
-const RUMOR_OPTIONS = {
+const RUMOR_CONFIG = {
   direction: word(
     D.direction,
     ["push", "pull", "pushpull"],
@@ -59,11 +59,12 @@ const RUMOR_OPTIONS = {
   maxOrigins: whole(D.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof Omit<RumorConfig, "intervalMs">, OptionSpec>;
 
-const OPTIONS = {
-  ...EPIDEMIC_OPTIONS,
-  ...RUMOR_OPTIONS,
+export const RUMOR_OPTIONS = {
+  ...RUMOR_CONFIG,
   expiryLimit: whole(10, "ms, pushes or rounds until the expiry", { least: 1 }),
 };
+
+const OPTIONS = { ...EPIDEMIC_OPTIONS, ...RUMOR_OPTIONS };
 
 type Parameters = ParametersOf<typeof OPTIONS>;
 
@@ -86,19 +87,22 @@ const INFECTION: PlotSpec<Parameters> = {
   theory: { name: "mean field, no node stops", at: meanField },
 };
 
-function protocolOf(parameters: Parameters): EpidemicProtocol {
-  const { k, connectionLimit, expiry, expiryLimit, cycleMs, repairMs, ...rest } = parameters;
-  const names = Object.keys(RUMOR_OPTIONS) as (keyof typeof rest)[];
-  const given = Object.fromEntries(
-    names.filter((name) => name in rest).map((name) => [name, rest[name]]),
-  );
-  const config = resolveRumorConfig({
-    ...given,
+export function rumorConfig(
+  parameters: ParametersOf<typeof RUMOR_OPTIONS> & { readonly cycleMs: number },
+): RumorConfig {
+  const { k, connectionLimit, expiry, expiryLimit, cycleMs } = parameters;
+  return resolveRumorConfig({
+    ...valuesIn(RUMOR_CONFIG, parameters),
     intervalMs: cycleMs,
     k: k === 0 ? Infinity : k,
     connectionLimit: connectionLimit === 0 ? Infinity : connectionLimit,
     expiry: expiry === "none" ? expiry : ({ [expiry]: expiryLimit } as never as RumorExpiry),
   });
+}
+
+function protocolOf(parameters: Parameters): EpidemicProtocol {
+  const { repairMs } = parameters;
+  const config = rumorConfig(parameters);
   const machines = new Map<Tenant, RumorMongering>();
   return {
     make: ({ name }, sampler) => {
