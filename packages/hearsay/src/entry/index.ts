@@ -14,6 +14,7 @@
  * @module
  */
 import { makeProcessNode, sharedProcessNode } from "../node/platform/process-nodes.ts";
+import type { Tenant } from "../core/kernel/index.ts";
 import type { HearsayNode } from "../node/node.ts";
 import type { NodeOptions } from "../node/options/node-options.ts";
 
@@ -206,10 +207,11 @@ export type { Capacity } from "../runtime/subsystem/capacity.ts";
  * options are validated immediately, but no socket opens before `start`.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
  */
-export function createNode<Metadata = unknown>(
-  options: Partial<NodeOptions<Metadata>> = {},
-): HearsayNode<Metadata> {
-  return makeProcessNode(options);
+export function createNode<
+  Metadata = unknown,
+  const Tenants extends readonly Tenant[] = readonly Tenant[],
+>(options: Partial<NodeOptions<Metadata, Tenants>> = {}): HearsayNode<Metadata, Tenants> {
+  return makeProcessNode(options) as HearsayNode<Metadata, Tenants>;
 }
 
 /**

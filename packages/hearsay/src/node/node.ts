@@ -10,6 +10,8 @@
  * implement it.
  * @module
  */
+import "../cluster/requests/api/protocol-table.ts";
+import "../gossip/node/api/protocol-table.ts";
 import type { HeartbeatDetection, Judgement } from "../gossip/detection/index.ts";
 import { refusalSentence } from "../cluster/diagnosis/api/index.ts";
 import type { NodeReport, ReportedHalt } from "../cluster/diagnosis/api/index.ts";
@@ -89,6 +91,8 @@ import type {
   SingleOptions,
   SingleRun,
 } from "../coordination/locks/api/single-options.ts";
+import type { Tenant } from "../core/kernel/index.ts";
+import type { CommandOf, NameArgument, TenantNamed } from "../runtime/driver/protocol-types.ts";
 import type { OverlayView } from "../cluster/topics/api/broadcast-tenants.ts";
 import type { TopicOptions } from "../gossip/topic/api/topic-options.ts";
 import type { Topic, TopicView } from "../gossip/topic/api/topic.ts";
@@ -114,6 +118,8 @@ export interface SendOptions extends AbortOptions {
   readonly reliable?: boolean;
 }
 
+type Listener = (event: HearsayEvent) => void;
+
 const SEND_NAMES = { reliable: true, signal: true };
 const CLOSE_NAMES = { timeoutMs: true, signal: true };
 
@@ -127,9 +133,15 @@ const CLOSE_NAMES = { timeoutMs: true, signal: true };
  * - coordination: `single`, `lock`, `acquireLock`, `ring`
  *
  * `Metadata` is the type of the value that each node publishes about itself; see
- * `NodeOptions.metadata`.
+ * `NodeOptions.metadata`. `Tenants` lists your own protocols; see `NodeOptions.tenants`.
  */
-export class HearsayNode<Metadata = unknown> {
+export class HearsayNode<
+  Metadata = unknown,
+  Tenants extends readonly Tenant[] = readonly Tenant[],
+> {
+  // Methods use `Tenants` only to bound their own type parameter. Otherwise a node with
+  // protocols could not be passed where a plain `HearsayNode` is expected.
+
   /** The encryption keys of this node. You can change them while the node is running. */
   readonly keys: NodeKeys;
   readonly #options: ResolvedNodeOptions<Metadata>;
@@ -636,13 +648,25 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION` if none of your protocols has this name; `ERR_STATE`
    * @advanced
    */
-  command<C extends Command>(tenant: string, command: C): void {
+  command<Name extends string, Own extends Tenant = Tenants[number]>(
+    tenant: NameArgument<Own, Name>,
+    command: CommandOf<Own, Name>,
+  ): void;
+  command(tenant: string, command: Command): void {
     const { driver, ownTenants } = this.#life.need();
-    if (!ownTenants.includes(tenant)) {
-      const names = ownTenants.join(", ") || "none";
-      throw optionError("tenant", `the name of a protocol of your own (${names})`, tenant);
-    }
-    driver.command(tenant, command);
+    driver.command(ownTenants.machineNameOf(tenant), command);
+  }
+
+  /**
+   * Returns one of your own protocols, so that you can read its state. Change it only by `command`.
+   * @throws HearsayError `ERR_OPTION` if none of your protocols has this name; `ERR_STATE`
+   * @advanced
+   */
+  tenant<Name extends string, Own extends Tenants[number] = Tenants[number]>(
+    name: NameArgument<Own, Name>,
+  ): TenantNamed<Own, Name>;
+  tenant(name: string): unknown {
+    return this.#life.need().ownTenants.named(name);
   }
 
   /**
@@ -699,44 +723,44 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /** Calls `listener` for every event of a type, until you call the returned function. */
-  on<T extends HearsayEvent["type"]>(
+  on<T extends HearsayEvent["type"], Own extends readonly Tenant[] = Tenants>(
     type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+    listener: (event: Extract<HearsayEvent<Own>, { type: T }>) => void,
     options?: SubscriptionOptions,
   ): Unsubscribe {
     this.#onCall?.("on");
-    return this.#life.emitter.on(type, listener, options);
+    return this.#life.emitter.on(type, listener as Listener, options);
   }
 
   /**
    * Calls `listener` once, for the next event of a type. Node.js's `events.once` and `events.on`
    * also accept a node.
    */
-  once<T extends HearsayEvent["type"]>(
+  once<T extends HearsayEvent["type"], Own extends readonly Tenant[] = Tenants>(
     type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+    listener: (event: Extract<HearsayEvent<Own>, { type: T }>) => void,
     options?: SubscriptionOptions,
   ): Unsubscribe {
-    return this.#life.emitter.once(type, listener, options);
+    return this.#life.emitter.once(type, listener as Listener, options);
   }
 
   /** Removes a listener. */
-  off<T extends HearsayEvent["type"]>(
+  off<T extends HearsayEvent["type"], Own extends readonly Tenant[] = Tenants>(
     type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+    listener: (event: Extract<HearsayEvent<Own>, { type: T }>) => void,
   ): void {
-    this.#life.emitter.off(type, listener);
+    this.#life.emitter.off(type, listener as Listener);
   }
 
   /**
    * An alias of `off`, which Node.js's `events.once` calls.
    * @advanced
    */
-  removeListener<T extends HearsayEvent["type"]>(
+  removeListener<T extends HearsayEvent["type"], Own extends readonly Tenant[] = Tenants>(
     type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
+    listener: (event: Extract<HearsayEvent<Own>, { type: T }>) => void,
   ): void {
-    this.off(type, listener);
+    this.off<T, Own>(type, listener);
   }
 
   /**

@@ -12,6 +12,7 @@ import type { OptionNames } from "../option-tables.ts";
 import { runSeeds } from "./runner.ts";
 import type { CampaignSubject } from "./runner.ts";
 import { runAsync } from "./steps.ts";
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import { planTrial, TRIAL_PLAN_OPTIONS } from "./trial-plan.ts";
 import type { TrialPlanOptions } from "./trial-plan.ts";
 import { runTrial } from "./trial.ts";
@@ -88,8 +89,11 @@ const WHERE: Readonly<Record<TrialReport["phase"], string>> = {
  * @param make returns a new trial, with fresh state, for each seed
  * @throws TrialError for the first trial that fails, with the shortest list of faults found
  */
-export async function runCampaign(
-  make: (seed: number) => Trial,
+export async function runCampaign<
+  Metadata = unknown,
+  const Tenants extends readonly Tenant[] = readonly Tenant[],
+>(
+  make: (seed: number) => Trial<Metadata, Tenants>,
   options: ProgramCampaignOptions = {},
 ): Promise<ProgramCampaignReport> {
   PROGRAM_CAMPAIGN_OPTIONS.resolve(options);

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { VirtualCluster } from "../programs/index.ts";
@@ -19,19 +20,21 @@ import { parseTrialCommand } from "./trial-command.ts";
 import { TrialNodes } from "./trial-nodes.ts";
 
 /** A program or protocol to test, and the conditions that it must satisfy. */
-export interface Trial {
+export interface Trial<Metadata = unknown, Tenants extends readonly Tenant[] = readonly Tenant[]> {
   /**
    * The options of every node, such as `tenants` with your own protocol, or a function that returns
    * the options for a node's name.
    */
-  readonly options?: CommonOptions | ((name: string) => CommonOptions);
+  readonly options?:
+    | CommonOptions<Metadata, Tenants>
+    | ((name: string) => CommonOptions<Metadata, Tenants>);
   /**
    * Called with the names of the initial nodes before the first node starts. Create a
    * `VirtualArbiter` here.
    */
-  readonly begin?: (cluster: VirtualCluster, names: readonly string[]) => void;
+  readonly begin?: (cluster: VirtualCluster<Metadata, Tenants>, names: readonly string[]) => void;
   /** The application. It runs on every node, and runs again after each restart. */
-  readonly program?: Program;
+  readonly program?: Program<Metadata, Tenants>;
   /** Latency, loss and other properties of the network before the first fault. */
   readonly network?: NetworkOptions;
   /** Creates nodes of other releases of hearsay. @default all nodes use this release */
@@ -47,16 +50,20 @@ export interface Trial {
    * executes a built-in command.
    * @default calls `usual`
    */
-  readonly obey?: (line: string, cluster: VirtualCluster, usual: () => Promise<void>) => unknown;
+  readonly obey?: (
+    line: string,
+    cluster: VirtualCluster<Metadata, Tenants>,
+    usual: () => Promise<void>,
+  ) => unknown;
   /** Whether nodes that are down are restarted after the last fault. @default true */
   readonly revives?: boolean;
   /** Checks an invariant, and throws if it is violated. Called every 100 ms, even during faults. */
-  readonly always?: (cluster: VirtualCluster) => void;
+  readonly always?: (cluster: VirtualCluster<Metadata, Tenants>) => void;
   /**
    * Checks the outcome after the last fault, and throws if it is wrong. It can wait with
    * `await cluster.until(…)`.
    */
-  readonly check?: (cluster: VirtualCluster) => unknown;
+  readonly check?: (cluster: VirtualCluster<Metadata, Tenants>) => unknown;
 }
 
 export const TRIAL_OPTIONS: OptionNames<Trial> = optionNames<Trial>({
@@ -102,17 +109,20 @@ const WITHIN = "24h";
  * Runs a trial with a list of faults, such as the list in a `TrialError`.
  * @throws ScenarioError for a command that cannot be parsed or executed
  */
-export async function runTrial(trial: Trial, faults: string): Promise<TrialReport> {
-  checkLiteral(TRIAL_OPTIONS, trial);
+export async function runTrial<
+  Metadata = unknown,
+  const Tenants extends readonly Tenant[] = readonly Tenant[],
+>(trial: Trial<Metadata, Tenants>, faults: string): Promise<TrialReport> {
+  checkLiteral(TRIAL_OPTIONS, trial as Trial);
   const { names, seed, lines } = readFaults(faults);
   const { network, makeNode, globals = false } = trial;
-  const cluster = new VirtualCluster({
+  const cluster = new VirtualCluster<Metadata, Tenants>({
     seed,
     globals,
     ...(network !== undefined && { network }),
     ...(makeNode !== undefined && { makeNode }),
   });
-  const nodes = new TrialNodes(cluster, trial.options, trial.program);
+  const nodes = new TrialNodes(cluster, trial.options, trial.program as Program | undefined);
   let phase: TrialPhase = "program";
   const checkAlways = (): void => {
     const before = phase;

@@ -100,7 +100,9 @@ export class TenantScenario {
       tenants: ({ name, address, peers, epoch, now }, { sampler }) => {
         if (name === BYSTANDER) return [];
         const datagramBytes = DATAGRAM_BYTES;
-        const context = { name, address, peers, sampler, epoch, now, datagramBytes };
+        // The nodes of the scenario have no tags.
+        const members = { tagsOf: () => new Map<string, string>(), metadataOf: () => undefined };
+        const context = { name, address, peers, sampler, epoch, now, datagramBytes, ...members };
         const companions = subject.companions?.(context) ?? [];
         const spy = new TenantSpy(subject.make(context), name, peers, trial);
         this.#spies.set(name, spy);

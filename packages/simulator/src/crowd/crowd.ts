@@ -65,7 +65,7 @@ export interface CrowdContext {
 /** Options of `Crowd`. */
 export interface CrowdOptions<
   T extends Tenant = Tenant,
-  List extends readonly T[] = readonly T[],
+  List extends readonly Tenant[] = readonly T[],
 > extends CrowdNetworkOptions {
   /** The random seed, a whole number in `0..2**32-1`. */
   readonly seed: number;
@@ -90,6 +90,12 @@ export interface CrowdOptions<
 type LazyTenants =
   | ((context: CrowdContext) => void)
   | ((context: CrowdContext) => readonly Tenant[]);
+
+/**
+ * An empty list of arguments, from which the compiler infers `never`. A type parameter that fell
+ * back to `Tenant` instead would hide the protocols from a generic function over `Crowd<T>`.
+ */
+type NoArguments<T> = T[] & [];
 
 type ProtocolOf<Make> = Make extends (context: CrowdContext) => readonly (infer T extends Tenant)[]
   ? T
@@ -130,7 +136,7 @@ const PREFETCH_NODES = 16;
  */
 export class Crowd<
   T extends Tenant = Tenant,
-  List extends readonly T[] = readonly T[],
+  List extends readonly Tenant[] = readonly T[],
   Make extends LazyTenants = (context: CrowdContext) => List,
 > {
   readonly peers: CrowdPeers = new CrowdPeers();
@@ -174,9 +180,10 @@ export class Crowd<
       readonly tenants: Make;
       readonly onEvent?: never;
     },
+    ...none: NoArguments<T>
   );
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(options: CrowdOptions<T, List>);
+  constructor(options: CrowdOptions<T, List>, ...none: NoArguments<T>);
   constructor(...[given]: unknown[]) {
     const options = given as CrowdOptions;
     CROWD_OPTIONS.resolve(options);

@@ -99,10 +99,16 @@ export type MakeNode = (options: NodeOptions, ports: Ports) => HearsayNode | und
 export type NodeOrName = string | { readonly name: string };
 
 /** The application code that runs with a node. It runs again after each restart of the node. */
-export type Program = (node: HearsayNode, platform: VirtualPlatform) => unknown;
+export type Program<Metadata = unknown, Tenants extends readonly Tenant[] = readonly Tenant[]> = (
+  node: HearsayNode<Metadata, Tenants>,
+  platform: VirtualPlatform,
+) => unknown;
 
 /** Node options without `name`, which the cluster sets. */
-export type CommonOptions = Omit<NodeOptions, "name">;
+export type CommonOptions<
+  Metadata = unknown,
+  Tenants extends readonly Tenant[] = readonly Tenant[],
+> = Omit<NodeOptions<Metadata, Tenants>, "name">;
 
 /** Options of `run` and `until`. */
 export interface WaitOptions {
@@ -144,7 +150,10 @@ const SEEDS = 3;
  * A simulated cluster of real hearsay nodes, with a virtual network, clocks and disks. Virtual time
  * advances only inside `run`, `sleep` and `until`, and the same seed always gives the same run.
  */
-export class VirtualCluster {
+export class VirtualCluster<
+  Metadata = unknown,
+  Tenants extends readonly Tenant[] = readonly Tenant[],
+> {
   readonly #fleet: Fleet;
   readonly #runs: Runs;
   readonly #rng: Rng;
@@ -200,10 +209,12 @@ export class VirtualCluster {
    * @throws HearsayError `ERR_STATE` if a node with this name is running, and any error of
    *   `createNode`
    */
-  createNode<Metadata = unknown>(options: NodeOptions<Metadata>): HearsayNode<Metadata> {
+  createNode<M = Metadata, const T extends readonly Tenant[] = Tenants>(
+    options: NodeOptions<M, T>,
+  ): HearsayNode<M, T> {
     const resolved = this.#resolve(options);
     const hosted = this.#boot(resolved.name, { options: options as NodeOptions });
-    return this.#nodeOn(hosted, options as NodeOptions, resolved) as HearsayNode<Metadata>;
+    return this.#nodeOn(hosted, options as NodeOptions, resolved) as HearsayNode<M, T>;
   }
 
   /**
@@ -213,9 +224,9 @@ export class VirtualCluster {
    * @throws HearsayError `ERR_STATE` if a node with this name is running, and any error of
    *   `createGossip`
    */
-  createGossip<const Tenants extends readonly Tenant[] = []>(
-    options: GossipOptions<Tenants> & { readonly name: string },
-  ): GossipNode<Tenants> {
+  createGossip<const T extends readonly Tenant[] = []>(
+    options: GossipOptions<T> & { readonly name: string },
+  ): GossipNode<T> {
     const name = options?.name;
     if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
     return this.#gossipOn(this.#boot(name, { main: noop }), options);
@@ -225,10 +236,13 @@ export class VirtualCluster {
    * Creates and starts a node, and runs `program` with it. If the program throws, the test's `run`
    * rejects.
    */
-  async launch(options: NodeOptions, program?: Program): Promise<HearsayNode> {
+  async launch<M = Metadata, const T extends readonly Tenant[] = Tenants>(
+    options: NodeOptions<M, T>,
+    program?: Program<M, T>,
+  ): Promise<HearsayNode<M, T>> {
     const node = this.createNode(options);
     const hosted = this.#hostedOf(node);
-    this.#launches.set(hosted.host.name, { options, program });
+    this.#launches.set(hosted.host.name, { options, program } as Launch);
     await this.run(() => node.start());
     if (program !== undefined) {
       const platform = new VirtualPlatform(hosted.host.loop, this.#rng.fork());
@@ -272,11 +286,15 @@ export class VirtualCluster {
    * `database`, the first three nodes are the seeds.
    * @param options the options of every node, or a function that returns the options for a name
    */
-  form<const Names extends readonly string[]>(
+  form<
+    const Names extends readonly string[],
+    M = Metadata,
+    const T extends readonly Tenant[] = Tenants,
+  >(
     names: Names,
-    options: CommonOptions | ((name: string) => CommonOptions) = {},
-    program?: Program,
-  ): Promise<{ -readonly [Place in keyof Names]: HearsayNode }> {
+    options: CommonOptions<M, T> | ((name: string) => CommonOptions<M, T>) = {},
+    program?: Program<M, T>,
+  ): Promise<{ -readonly [Place in keyof Names]: HearsayNode<M, T> }> {
     const seeds = names.slice(0, SEEDS).map(seedOf);
     return this.run(async () => {
       const starts = names.map((name) => {
@@ -286,7 +304,7 @@ export class VirtualCluster {
       });
       const nodes = await Promise.all(starts);
       await this.until(() => nodes.every((node) => aliveTo(node) >= names.length));
-      return nodes as { -readonly [Place in keyof Names]: HearsayNode };
+      return nodes as { -readonly [Place in keyof Names]: HearsayNode<M, T> };
     });
   }
 
@@ -360,18 +378,18 @@ export class VirtualCluster {
    * @throws HearsayError `ERR_OPTION` for an unknown name; `ERR_STATE` if a spawned program has
    *   not created its node yet
    */
-  node(name: string): HearsayNode {
+  node(name: string): HearsayNode<Metadata, Tenants> {
     const hosted = this.#hostedOf(name);
-    if (hosted.latest !== undefined) return hosted.latest.node;
+    if (hosted.latest !== undefined) return hosted.latest.node as HearsayNode<Metadata, Tenants>;
     if (hosted.runsGossip) throw runsGossip(name);
     const message = `the program on ${name} has not created a node: let time pass first, with sleep() or until()`;
     throw new HearsayError("ERR_STATE", message);
   }
 
   /** All running nodes, except those of `createGossip`. */
-  get nodes(): HearsayNode[] {
+  get nodes(): HearsayNode<Metadata, Tenants>[] {
     const running = [...this.#hosted.values()].filter(({ host }) => host.alive);
-    return running.flatMap(({ latest }) => latest?.node ?? []);
+    return running.flatMap(({ latest }) => latest?.node ?? []) as HearsayNode<Metadata, Tenants>[];
   }
 
   /**
@@ -416,7 +434,10 @@ export class VirtualCluster {
    * @returns the new node; the old node stays stopped
    * @throws HearsayError `ERR_STATE` for a node of `hearsay/gossip`
    */
-  async restart(target: NodeOrName): Promise<HearsayNode> {
+  restart<M = Metadata, T extends readonly Tenant[] = Tenants>(
+    target: HearsayNode<M, T> | NodeOrName,
+  ): Promise<HearsayNode<M, T>>;
+  async restart(target: NodeOrName): Promise<unknown> {
     const hosted = this.#hostedOf(target);
     const { name, alive } = hosted.host;
     if (hosted.runsGossip) throw runsGossip(name);
@@ -566,7 +587,7 @@ export class VirtualCluster {
     return hosted;
   }
 
-  #resolve<Metadata>(options: NodeOptions<Metadata>, machine = options?.name): ResolvedNodeOptions {
+  #resolve<M>(options: NodeOptions<M>, machine = options?.name): ResolvedNodeOptions {
     const isPlatforms = typeof options?.discovery === "string";
     const database = this.#clients.get(options?.database)?.(machine);
     const own = database === undefined ? options : { ...options, database };
@@ -626,10 +647,10 @@ export class VirtualCluster {
     return { createNode, createGossip, sharedNode };
   }
 
-  #gossipOn<Tenants extends readonly Tenant[]>(
+  #gossipOn<T extends readonly Tenant[]>(
     hosted: HostedProgram,
-    options: GossipOptions<Tenants>,
-  ): GossipNode<Tenants> {
+    options: GossipOptions<T>,
+  ): GossipNode<T> {
     refuseTransport(options.transport);
     const { host, globals } = hosted;
     const provider = { ...this.#registry.providerFor(host.name), isRegistry: false };

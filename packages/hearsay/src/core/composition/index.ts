@@ -3,6 +3,8 @@
  * @module
  */
 export * from "./config.ts";
+export { ForwardedPeers } from "./forwarded-peers.ts";
+export { admitGuests } from "./guests.ts";
 export * from "./host.ts";
 export { PeerTable } from "./peer-table.ts";
 export type { SavedPeers } from "./peer-table.ts";

@@ -211,7 +211,9 @@ export class Outbox {
       peer,
       first ?? addressee,
       (tenant) =>
-        receivesGossip && includesChannels(channels, this.#channels[tenant] as ChannelSet),
+        receivesGossip &&
+        includesChannels(channels, this.#channels[tenant] as ChannelSet) &&
+        this.#tenants[tenant]?.guest?.isReadBy?.(peer) !== false,
       (tenant) => (this.#spent[tenant] ??= []),
       first === undefined ? undefined : (second ?? addressee),
     );

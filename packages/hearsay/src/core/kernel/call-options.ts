@@ -72,7 +72,7 @@ export function callOptionTable<T extends object>(
 /** The fields of the contexts in which nodes and simulators create protocols. */
 // prettier-ignore
 const CONTEXT_NAMES = [
-  "name", "address", "peers", "sampler", "epoch", "now", "datagramBytes",
+  "name", "address", "peers", "sampler", "epoch", "now", "datagramBytes", "tagsOf", "metadataOf",
   "self", "oracle", "rng", "memory", "index", "neighbours", "peerOf",
 ] as const;
 

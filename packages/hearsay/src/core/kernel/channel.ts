@@ -45,9 +45,17 @@ export function channel(letter: string): Channel {
   return letter as Channel;
 }
 
-/** The set that holds exactly `letter`. */
+/** Set in the byte of a letter that the application's protocol shares with one of the node's. */
+export const MOVED_BIT = 0x80;
+
+/** The channel of the application's protocol, on a node that uses `letter` itself. */
+export function movedChannel(letter: Channel): Channel {
+  return String.fromCharCode(MOVED_BIT | letter.charCodeAt(0)) as Channel;
+}
+
+/** The set that holds exactly `letter`. A moved channel implies the letter that it came from. */
 export function channelBit(letter: Channel): ChannelSet {
-  return (1 << bitOf(letter.charCodeAt(0))) as ChannelSet;
+  return (1 << bitOf(letter.charCodeAt(0) & ~MOVED_BIT)) as ChannelSet;
 }
 
 /**

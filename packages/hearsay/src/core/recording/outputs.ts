@@ -105,7 +105,10 @@ export class Outputs implements NodeEffects {
   }
 
   /** Replaces the application's data in an event, the field `payload`, by its digest. */
-  #withoutPayload(event: NodeEvent & { readonly payload?: unknown }): Saved {
+  #withoutPayload(event: NodeEvent & { readonly payload?: unknown; event?: NodeEvent }): Saved {
+    if (event.type === "tenant" && event.event !== undefined) {
+      return { ...event, event: this.#withoutPayload(event.event) };
+    }
     const { payload } = event;
     return isBytes(payload) ? { ...event, payload: this.#digest(payload) } : event;
   }

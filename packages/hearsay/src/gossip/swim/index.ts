@@ -37,6 +37,7 @@ export type { Informant, Reason } from "./reasons.ts";
 export {
   CAPABILITY_TAG,
   channelsIn,
+  movedChannelsIn,
   CLUSTER_TAG,
   clusterIn,
   namesTwoClusters,

@@ -8,6 +8,9 @@
  * number, as in `mt10`. A node of `createNode` puts the mark of its process between them, as in
  * `mt48213_10`. A node without this tag is a plain memberlist or Serf node, and gets only
  * messages that such nodes understand. `hc` holds the name of the cluster, if the cluster has one.
+ *
+ * If the application's protocols share letters with the node's, these letters follow again after a
+ * `+`, as in `emt+e10`. A node of 0.9 reads them as repetitions.
  * @module
  */
 import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
@@ -65,6 +68,9 @@ export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
   network: "H",
   eventLoop: "I",
 };
+
+/** The letters that the application's protocols share with the node's own. */
+const MOVED_LETTERS = /(?<=\+)[a-z]+/u;
 
 /** The release number at the end of the capability tag. */
 const RELEASE_DIGITS = /(?<!\d)\d{1,3}$/u;
@@ -139,6 +145,11 @@ export function decodeTags(meta: Uint8Array | undefined): Tags {
 export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
   const letters = ownTag(meta, CAPABILITY_TAG);
   return letters === undefined ? NO_CHANNELS : parseChannels(letters);
+}
+
+/** Returns the letters under which a member runs both its own protocol and the application's. */
+export function movedChannelsIn(meta: Uint8Array | undefined): ChannelSet {
+  return parseChannels(MOVED_LETTERS.exec(ownTag(meta, CAPABILITY_TAG) ?? "")?.[0] ?? "");
 }
 
 /** Returns the channels and the release number in a member's metadata, which it decodes once. */

@@ -4,7 +4,7 @@
  */
 import type { Skipped } from "../../gossip/ordering/index.ts";
 import type { JudgementEvent } from "../../gossip/detection/index.ts";
-import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { NodeEvent, Tenant } from "../../core/kernel/index.ts";
 import type {
   MembershipEvent,
   ProbedEvent,
@@ -14,6 +14,7 @@ import type {
 import type { MessageEvent } from "../../gossip/messaging/index.ts";
 import type { NeighbourEvent } from "../../gossip/overlay/index.ts";
 import type { ReadyEvent } from "../../gossip/bootstrap/api/readiness.ts";
+import type { NamedEvent } from "../../runtime/driver/protocol-types.ts";
 import type { TroubleEvent } from "../../runtime/events/troubles.ts";
 
 /** A replicated map, set or counter has finished its initial synchronization. */
@@ -27,14 +28,13 @@ export interface MapReadyEvent {
   readonly from: string | undefined;
 }
 
-/** An event from one of your own protocols. */
-export interface TenantEvent {
+/** An `event` from one of your own protocols, whose name is `tenant`. */
+export type TenantEvent<Tenants extends readonly Tenant[] = readonly Tenant[]> = {
   readonly type: "tenant";
-  readonly event: NodeEvent;
-}
+} & NamedEvent<Tenants[number]>;
 
 /** Any event of a node, discriminated by `type`. */
-export type HearsayEvent =
+export type HearsayEvent<Tenants extends readonly Tenant[] = readonly Tenant[]> =
   | MembershipEvent
   | ProbedEvent
   | UdpBlockedEvent
@@ -48,7 +48,7 @@ export type HearsayEvent =
   | MapReadyEvent
   | ReadyEvent
   | TroubleEvent
-  | TenantEvent;
+  | TenantEvent<Tenants>;
 
 const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
   "join",
@@ -66,14 +66,12 @@ const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
   "neighbourDown",
   "skipped",
   "judgement",
+  "tenant",
 ]);
 
-/**
- * Converts a tenant's event to a node event. Events of the application's own tenants are wrapped in
- * a `TenantEvent`.
- */
-export function asHearsayEvent(event: NodeEvent): HearsayEvent {
-  return KNOWN_EVENTS.has(event.type) ? (event as HearsayEvent) : { type: "tenant", event };
+/** Whether an event of the node's machine is meant for the application. */
+export function isHearsayEvent(event: NodeEvent): event is HearsayEvent {
+  return KNOWN_EVENTS.has(event.type);
 }
 
 /**

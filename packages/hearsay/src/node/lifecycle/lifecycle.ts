@@ -20,7 +20,7 @@ import type { MachineDriver } from "../../runtime/driver/driver.ts";
 import type { ManagedNode, UnreferencedHandles } from "../../runtime/host/managed-node.ts";
 import { NodeEmitter } from "../../runtime/events/node-emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
-import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
+import { isHearsayEvent, payloadBytes } from "../events/node-events.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
 import { noop } from "../../runtime/noop.ts";
 import { composeWire } from "../../runtime/driver/node-wire.ts";
@@ -49,7 +49,7 @@ import type { Lasting } from "../../runtime/events/lasting-troubles.ts";
 
 type State = "new" | "starting" | "running" | "stopped";
 
-type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
+type Options = ResolvedNodeOptions;
 
 export class Lifecycle implements ShutdownNode {
   readonly calls: Calls;
@@ -467,10 +467,8 @@ export class Lifecycle implements ShutdownNode {
       return void this.#running?.exits.check((event as ProcessWanted).process);
     }
     if (event.type === "join") this.#checkClusterName(event as MemberEvent);
-    if (this.subsystems.deliver(event)) return;
-    if (event.type === "degradedChanged") return;
-    const emitted = asHearsayEvent(event);
-    this.emitter.emit(emitted);
-    if (emitted.type === "conflict") reportConflict(this.#troubles, emitted);
+    if (this.subsystems.deliver(event) || !isHearsayEvent(event)) return;
+    this.emitter.emit(event);
+    if (event.type === "conflict") reportConflict(this.#troubles, event);
   }
 }

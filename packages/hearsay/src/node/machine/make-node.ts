@@ -6,7 +6,7 @@ import { Averaging, AVERAGING_CHANNEL } from "../../gossip/aggregation/protocol/
 import { AgreementProtocol } from "../../coordination/agreement/protocol/index.ts";
 import type { AntiEntropy } from "../../gossip/anti-entropy/index.ts";
 import { Channels } from "../../cluster/channels/protocol/index.ts";
-import { borrowedLetter, NodeMachine, PeerTable } from "../../core/composition/index.ts";
+import { NodeMachine, PeerTable } from "../../core/composition/index.ts";
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "../../gossip/detection/index.ts";
 import { Exits } from "../../gossip/exits/protocol/index.ts";
 import { Directory } from "../../cluster/directory/index.ts";
@@ -26,10 +26,11 @@ import { DurableProtocol } from "../../coordination/database/protocol/index.ts";
 import { UpdatesProtocol } from "../../coordination/updates/protocol/index.ts";
 import { LONGEST_FORGET_MS } from "../../gossip/maps/api/map-options.ts";
 import { serfMembersOf } from "./serf-members.ts";
-import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
 import { databaseClustersOf } from "./database-clusters.ts";
+import { OwnTenants } from "./own-tenants.ts";
+import type { ProgramParts } from "./own-tenants.ts";
 import { zonesOf } from "./zones.ts";
 
 export interface MadeNode {
@@ -55,8 +56,8 @@ export interface MadeNode {
   readonly detection: HeartbeatDetection | undefined;
   /** The Serf layer, or `undefined` if the cluster's applications do not use Serf's protocol. */
   readonly serf: SerfLayer | undefined;
-  /** The names of the application's own tenants. */
-  readonly ownTenants: readonly string[];
+  /** The application's own tenants. */
+  readonly ownTenants: OwnTenants;
   /**
    * Warnings about problems in the application's own tenants that do not prevent the node from
    * running.
@@ -67,13 +68,14 @@ export interface MadeNode {
 export function makeNode(
   blueprint: Blueprint,
   { allows, admit, admitMerge, matchPattern }: NodeHooks,
-  tenants: (context: TenantContext) => readonly Tenant[],
+  program: ProgramParts,
 ): MadeNode {
   const { name, address, epoch, now, tags, envelopeBytes, hasSeeds } = blueprint;
   const { applicationVersions, hasHandshake } = blueprint;
   const peers = new PeerTable();
   const configs = configsOf(blueprint);
   const { composition: config, datagramBytes } = configs;
+  const ownTenants = new OwnTenants(program, peers, () => membership);
   const membership: Membership = new Membership({
     name,
     address,
@@ -92,6 +94,7 @@ export function makeNode(
     admitMerge,
     hasSeeds,
     isForming: blueprint.isForming,
+    movedChannels: () => ownTenants.moved,
     knowsDraining: true,
     knowsCrashes: true,
     mayDegrade: blueprint.degradation !== false,
@@ -220,8 +223,7 @@ export function makeNode(
   if (durable !== undefined) all.push(durable);
   const replicas = antiEntropy && new ReplicaProtocol();
   if (replicas !== undefined) all.push(replicas);
-  const own = tenants(context);
-  const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
+  const own = ownTenants.make(context, all);
   all.push(...own);
   const machine = new NodeMachine({
     name,
@@ -234,7 +236,6 @@ export function makeNode(
     config,
   });
   const others = { broadcast, averaging, antiEntropy, requests, detection, exchange, serf };
-  const ownTenants = own.map((tenant) => tenant.name);
   return {
     machine,
     peers,
@@ -248,6 +249,6 @@ export function makeNode(
     replicas,
     ...others,
     ownTenants,
-    warnings,
+    warnings: ownTenants.warnings,
   };
 }

@@ -9,6 +9,8 @@ import type { Recording } from "../../core/recording/index.ts";
 import { makeNode } from "./make-node.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";
 import type { MadeNode } from "./make-node.ts";
+import { jsonCodec } from "../options/metadata.ts";
+import type { MetadataCodec } from "../options/metadata.ts";
 import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 
 export interface ReplayedHearsayNode {
@@ -22,11 +24,13 @@ export interface ReplayedHearsayNode {
  * Recreates a recorded node in its state at the start of the recording. `replayer.step()` runs the
  * node.
  * @param tenants the recorded node's option `tenants`
+ * @param metadataCodec the recorded node's option `metadataCodec`, if its tenants read metadata
  * @throws RecordingError `ERR_RECORDING` if the recording is not of such a node
  */
-export function replayNode(
+export function replayNode<Metadata = unknown>(
   recording: Recording,
-  tenants: (context: TenantContext) => readonly Tenant[] = () => [],
+  tenants: (context: TenantContext<Metadata>) => readonly Tenant[] = () => [],
+  metadataCodec: MetadataCodec<Metadata> = jsonCodec(),
 ): ReplayedHearsayNode {
   const { kind, config } = recording.head;
   if (kind !== "node") throw new RecordingError(1, 'a recording of a "node"', `a "${kind}"`);
@@ -40,7 +44,7 @@ export function replayNode(
       ...(allows && { allows: ask }),
       ...(matchPattern && { matchPattern: ask }),
     };
-    made = madeOf(blueprint, hooks, tenants);
+    made = madeOf(blueprint, hooks, { tenants, metadataCodec });
     return made;
   });
   const { membership } = made as unknown as MadeNode;

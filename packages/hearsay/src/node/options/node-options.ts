@@ -40,7 +40,11 @@ import type { Transport } from "../../runtime/host/transport.ts";
 import { withMethods, NETWORK_ROWS } from "../../runtime/options/network-options.ts";
 
 /** Options of `createNode`. If you omit `name`, `discovery` defaults to `"auto"`. */
-export interface NodeOptions<Metadata = unknown> extends WireOptions, MembershipHooks {
+export interface NodeOptions<
+  Metadata = unknown,
+  Tenants extends readonly Tenant[] = readonly Tenant[],
+>
+  extends WireOptions, MembershipHooks {
   /**
    * The name of the node, which must be unique in the cluster and 1 to 128 bytes long.
    * @default the host name with a random suffix
@@ -163,7 +167,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * A function that creates your own protocols. It is called once the node's address is known.
    * @default none
    */
-  readonly tenants?: (context: TenantContext) => readonly Tenant[];
+  tenants?(this: void, context: TenantContext<NoInfer<Metadata>>): Tenants;
   /**
    * Whether the node uses only TCP, for networks that block UDP. Other hearsay nodes adapt
    * automatically. For memberlist, see docs/discovery.md#networks-without-udp.

@@ -5,6 +5,7 @@ import type { NodeInput } from "../../core/composition/index.ts";
 import { Sfc32 } from "../../core/kernel/index.ts";
 import { Answers, handled, Outputs, readRecording } from "../../core/recording/index.ts";
 import type { Blueprint } from "../machine/blueprint.ts";
+import { jsonCodec } from "../options/metadata.ts";
 import { makeNode } from "../machine/make-node.ts";
 import { VirtualCluster } from "../../../../simulator/src/programs/virtual-cluster.ts";
 
@@ -47,7 +48,8 @@ test("a node that is restored after each of its inputs has the outputs of the or
   for (const [name, text] of await recordScenario()) {
     const { head, records } = readRecording(text);
     const phoenix = new Phoenix(
-      () => makeNode(head.config as Blueprint, {}, () => []),
+      () =>
+        makeNode(head.config as Blueprint, {}, { tenants: () => [], metadataCodec: jsonCodec() }),
       () => true,
     );
     const [rng, answers, outputs] = [new Sfc32(0), new Answers(), new Outputs(false)];

@@ -21,6 +21,7 @@ const { WHOLE_RING } = await import("../../core/multicast/index.ts");
 const { ALIVE, DEAD } = await import("../../gossip/swim/wire.ts");
 const { blueprintOf } = await import("../machine/blueprint.ts");
 const { makeNode } = await import("../machine/make-node.ts");
+const { jsonCodec } = await import("../options/metadata.ts");
 const { resolveNodeOptions } = await import("../options/resolve-options.ts");
 
 const CHANGES = 50;
@@ -48,9 +49,11 @@ function nodeAmong(size: number): Record<"join" | "leave", (index: number) => vo
       );
     },
   };
-  const { machine, membership, directory, pubSub, antiEntropy } = makeNode(blueprint, {}, () => [
-    feeder,
-  ]);
+  const { machine, membership, directory, pubSub, antiEntropy } = makeNode(
+    blueprint,
+    {},
+    { tenants: () => [feeder], metadataCodec: jsonCodec() },
+  );
   const [rng, effects] = [new Sfc32(1), new RecordedNodeEffects()];
   const handle = (input: NodeInput): void => {
     machine.handle(input, now, rng, effects);

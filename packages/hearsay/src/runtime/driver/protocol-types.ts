@@ -80,14 +80,26 @@ type DeclaredCommand<Input> = Input extends { readonly command: infer C extends 
 
 type AcceptedCommand<T> = T extends Tenant ? DeclaredCommand<Parameters<T["handle"]>[0]> : never;
 
+/** Those of the protocols `T` that may have this name. */
+export type TenantNamed<T extends Tenant, Name extends string> = string extends Name
+  ? T
+  : [NamedProtocol<ProtocolRow<T>, Name>] extends [never]
+    ? NamedProtocol<ProtocolRow<T>, string>
+    : NamedProtocol<ProtocolRow<T>, Name>;
+
 /** The commands of the protocols `T`, or only those of the protocol with this name. */
 export type CommandOf<T extends Tenant, Name extends string = string> = AcceptedCommand<
-  string extends Name
-    ? T
-    : [NamedProtocol<ProtocolRow<T>, Name>] extends [never]
-      ? NamedProtocol<ProtocolRow<T>, string>
-      : NamedProtocol<ProtocolRow<T>, Name>
+  TenantNamed<T, Name>
 >;
+
+/** For each of the protocols `T`, its name and its events. */
+export type NamedEvent<T extends Tenant, Row = ProtocolRow<T>> = Row extends [
+  unknown,
+  infer Name,
+  infer Event,
+]
+  ? { readonly tenant: Name; readonly event: Extract<Event, NodeEvent> }
+  : never;
 
 /**
  * The events of a node that runs the protocols `T`. They narrow by `type` if every protocol

@@ -2,10 +2,10 @@
  * The context with which a node's tenants (its protocols) are created.
  * @module
  */
-import type { Address, Instant, PeerSampler, Peers } from "../../core/kernel/index.ts";
+import type { Address, Instant, PeerId, PeerSampler, Peers } from "../../core/kernel/index.ts";
 
 /** What a node provides to your own protocols. */
-export interface TenantContext {
+export interface TenantContext<Metadata = unknown> {
   readonly name: string;
   readonly address: Address;
   readonly peers: Peers;
@@ -23,4 +23,11 @@ export interface TenantContext {
    * forever, or is lost in transit.
    */
   readonly datagramBytes: number;
+  /**
+   * Returns the current tags of a member, which may be this node. The result is `undefined` for an
+   * unknown member, and on a gossip node, which has no members.
+   */
+  tagsOf(this: void, member: PeerId | string): ReadonlyMap<string, string> | undefined;
+  /** Like `tagsOf`, but returns the member's decoded option `metadata`. */
+  metadataOf(this: void, member: PeerId | string): Metadata | undefined;
 }

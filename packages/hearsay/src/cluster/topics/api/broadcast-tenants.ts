@@ -79,7 +79,14 @@ export class BroadcastTenants {
 
   constructor(
     configs: DeliveryConfigs,
-    { name, address, epoch, peers, sampler, datagramBytes }: TenantContext,
+    {
+      name,
+      address,
+      epoch,
+      peers,
+      sampler,
+      datagramBytes,
+    }: Omit<TenantContext, "tagsOf" | "metadataOf">,
     directory: DirectoryView,
     frameBytes: number,
   ) {

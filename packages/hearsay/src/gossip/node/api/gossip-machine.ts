@@ -59,6 +59,7 @@ import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import { datagramBytesOf } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
+import { makeTenants } from "../../../runtime/options/own-tenants.ts";
 import { AggregateRelay, enveloped } from "../../aggregate-relay/index.ts";
 import { resolveAveragingConfig } from "../../aggregation/protocol/index.ts";
 import type { AveragingConfig } from "../../aggregation/protocol/index.ts";
@@ -127,7 +128,7 @@ export interface GossipMachine extends Protocols {
   readonly aggregates: AggregateRelay | undefined;
   readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
-  readonly ownTenants: readonly string[];
+  readonly ownTenants: readonly Tenant[];
   readonly warnings: readonly HearsayError[];
   readonly peers: () => PeerEntry[];
   readonly crossZoneBytesSent: () => number;
@@ -214,7 +215,7 @@ export function makeGossipMachine(
     retryMs: (searches, random) => seedDelayMs(options.seedRetryMs, searches, random),
     describe: (now) => ({ time: reliable.clock.stampAt(now), maps: relay.advertise() }),
   });
-  const own = options.tenants({
+  const own = makeTenants(options.tenants, {
     name: options.name ?? address,
     address,
     peers: new ApplicationPeers(peers),
@@ -222,10 +223,9 @@ export function makeGossipMachine(
     epoch: clock.epochSeconds(),
     now: clock.now(),
     datagramBytes,
+    tagsOf: () => undefined,
+    metadataOf: () => undefined,
   });
-  if (!Array.isArray(own) || !own.every((tenant) => Array.isArray(tenant?.wire?.messages))) {
-    throw optionError("tenants", "a function that returns an array of protocols", own);
-  }
   const relay = new MapRelay({
     name: self.name,
     peers,
@@ -267,7 +267,7 @@ export function makeGossipMachine(
     aggregates,
     repair,
     maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, repair.maxBytes)),
-    ownTenants: own.map(({ name }) => name),
+    ownTenants: own,
     warnings: [
       ...own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
       ...unmetNeeds(own, overlay),

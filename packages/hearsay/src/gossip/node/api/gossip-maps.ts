@@ -240,7 +240,8 @@ export class GossipMaps {
     if (this.#node === undefined) return;
     const { maps } = this.#node;
     if (maps === undefined) {
-      const message = `maps need the channel letter "n", which one of this node's tenants (${this.#node.ownTenants.join(", ")}) uses. Remove that tenant, or use createNode`;
+      const names = this.#node.ownTenants.map((tenant) => tenant.name).join(", ");
+      const message = `maps need the channel letter "n", which one of this node's tenants (${names}) uses. Remove that tenant, or use createNode`;
       throw new HearsayError("ERR_OPTION", message, { option: "tenants" });
     }
     const limit = mapLimit(config, MAX_GOSSIP_MAPS);

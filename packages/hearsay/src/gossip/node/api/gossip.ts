@@ -34,6 +34,7 @@ import type { InquireCommand, Inquired, FinderEvent } from "../../peer-finder/in
 import { Calls } from "../../../runtime/calls/calls.ts";
 import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
 import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
+import { tenantNamed } from "../../../runtime/options/own-tenants.ts";
 import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
 import type { JoinResult } from "../../bootstrap/api/seeds.ts";
@@ -44,7 +45,12 @@ import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import type { MachineDriver, DriverStats } from "../../../runtime/driver/driver.ts";
-import type { CommandOf, EventOf, NameArgument } from "../../../runtime/driver/protocol-types.ts";
+import type {
+  CommandOf,
+  EventOf,
+  NameArgument,
+  TenantNamed,
+} from "../../../runtime/driver/protocol-types.ts";
 import { makeDriver } from "../../../runtime/driver/make-driver.ts";
 import { composeWire } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
@@ -315,14 +321,18 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   ): void;
   command(tenant: string, command: Command): void {
     const { driver, ownTenants } = this.#need();
-    if (!ownTenants.includes(tenant)) {
-      throw optionError(
-        "tenant",
-        `the name of one of your protocols [${ownTenants.join(", ")}]`,
-        tenant,
-      );
-    }
-    driver.command(tenant, command);
+    driver.command(tenantNamed(ownTenants, tenant).name, command);
+  }
+
+  /**
+   * Returns one of your own protocols, so that you can read its state. Change it only by `command`.
+   * @throws HearsayError `ERR_OPTION` for an unknown protocol; `ERR_STATE`
+   */
+  tenant<Name extends string>(
+    name: NameArgument<Tenants[number], Name>,
+  ): TenantNamed<Tenants[number], Name>;
+  tenant(name: string): unknown {
+    return tenantNamed(this.#need().ownTenants, name);
   }
 
   /** Returns the node's counters. */

@@ -68,7 +68,13 @@ import type { LocalHealth } from "../probing/local-health.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
-import { capabilitiesIn, channelsIn, clusterIn, haveDifferentProcesses } from "../tags.ts";
+import {
+  capabilitiesIn,
+  channelsIn,
+  movedChannelsIn,
+  clusterIn,
+  haveDifferentProcesses,
+} from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { CALLERS, Suspicions } from "./suspicion.ts";
@@ -785,7 +791,9 @@ export class Claims implements SuspicionEffects {
     const isChanged = !equalBytes(meta, member.meta);
     const hasNewTags = isChanged && !isSilentChange(member.meta, meta);
     const isRestart = isChanged && haveDifferentProcesses(member.meta, meta);
-    const hasNewCapabilities = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
+    const hasNewCapabilities =
+      (hasNewTags && channelsIn(meta) !== channelsIn(member.meta)) ||
+      (isChanged && movedChannelsIn(meta) !== movedChannelsIn(member.meta));
     const hasNewRelease =
       isChanged && capabilitiesIn(meta).release !== capabilitiesIn(member.meta).release;
     this.suspicions.cancel(member);

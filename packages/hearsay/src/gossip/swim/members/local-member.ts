@@ -31,6 +31,7 @@ export const LAST_INCARNATION = 0xffff_ffff;
 /** The options of `Membership` that determine the node's first metadata. */
 interface LocalMemberInit {
   readonly tags?: Tags;
+  readonly movedChannels?: (() => ChannelSet) | undefined;
   readonly cluster?: string | undefined;
   readonly isForming?: boolean | undefined;
   readonly knowsDraining?: boolean | undefined;
@@ -53,6 +54,7 @@ export class LocalMember {
   drainState: DrainState | undefined;
   degradedReason: DegradedReason | undefined;
   private readonly processMark: string;
+  readonly #moved: (() => ChannelSet) | undefined;
   readonly #cluster: string | undefined;
 
   constructor(member: Member, init: LocalMemberInit = {}) {
@@ -64,6 +66,7 @@ export class LocalMember {
     const start = `${member.incarnation} ${member.stateChangedAt}`;
     this.processMark = init.knowsCrashes === true ? processMarkOf(nameHash(start)) : "";
     this.#cluster = init.cluster;
+    this.#moved = init.movedChannels;
   }
 
   /** Whether this node announces that it has not yet found its cluster. */
@@ -77,7 +80,8 @@ export class LocalMember {
    */
   encodeMeta(tags: Tags = this.tags): Uint8Array {
     const { channels, drainState, degradedReason, processMark } = this;
-    return ownMeta(tags, channels, this.#cluster, drainState, degradedReason, processMark);
+    const moved = this.#moved?.();
+    return ownMeta(tags, channels, this.#cluster, drainState, degradedReason, processMark, moved);
   }
 
   /**
@@ -147,6 +151,7 @@ export function ownMeta(
   drainState?: DrainState,
   degraded?: DegradedReason,
   processMark = "",
+  moved: ChannelSet = NO_CHANNELS,
 ): Uint8Array {
   for (const key of [CAPABILITY_TAG, CLUSTER_TAG]) {
     const rule = `another name: ${key} is reserved by hearsay`;
@@ -154,6 +159,7 @@ export function ownMeta(
   }
   const own = new Map(tags);
   const suffix =
+    (moved === NO_CHANNELS ? "" : `+${formatChannels(moved)}`) +
     (drainState ? DRAIN_LETTERS[drainState] + DECLARES_RINGS_LETTER : "") +
     (degraded ? DEGRADED_LETTERS[degraded] : "") +
     processMark +
