@@ -1,71 +1,49 @@
 // Anti-entropy repairs the differences between ten replicas of a key-value store.
 // One replica is offline while a key is deleted, and the network loses 30% of all packets.
+import { AntiEntropy, keyedStores, type KeyedStore } from "hearsay/anti-entropy";
 import { text } from "hearsay/codec";
-import { AntiEntropy, KeyedComparison, KeyedStore, type KeyedMutation } from "hearsay/anti-entropy";
-import type { PeerId, PeerSampler } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 
-const offline = new Set<PeerId>();
-const stores: KeyedStore<string>[] = [];
-
-/** Samples the peers that are online. An offline node has no peers. */
-const onlinePeers = (self: PeerId, oracle: PeerSampler): PeerSampler => ({
-  get size() {
-    return oracle.size;
-  },
-  sample: (count, except, rng) =>
-    offline.has(self)
-      ? []
-      : oracle
-          .sample(oracle.size, except, rng)
-          .filter((peer) => !offline.has(peer))
-          .slice(0, count),
-});
+const nodes = new Map<string, AntiEntropy<KeyedStore<string>>>();
+const make = keyedStores({ value: text, strategy: "ranges" });
 
 const crowd = new Crowd({
   seed: 1,
   size: 10,
   latencyMs: [1, 10],
   loss: 0.3,
-  tenants: ({ self, name, peers, oracle }) => [
-    new AntiEntropy({
-      peers,
-      sampler: onlinePeers(self, oracle),
-      epoch: 1_700_000_000,
-      make: () => {
-        const store = new KeyedStore({ replica: name, value: text });
-        stores.push(store);
-        return { store, comparison: new KeyedComparison(store, { strategy: "ranges" }) };
-      },
-    }),
-  ],
+  tenants: ({ name, peers, oracle }) => {
+    const antiEntropy = new AntiEntropy({ name, peers, sampler: oracle, epoch: 0, make });
+    nodes.set(name, antiEntropy);
+    return [antiEntropy];
+  },
 });
 
-const [first, second, last] = [crowd.live[0], crowd.live[1], crowd.live[9]];
-const routes = { id: 1, store: "routes" };
-const mutate = (node: PeerId, mutation: KeyedMutation<string>) => {
-  const wallMs = 1_700_000_000_000 + crowd.now;
-  crowd.command(node, "antiEntropy", { type: "mutate", ...routes, mutation, wallMs });
-};
+/** Opens the store on all nodes. Only the listed nodes exchange changes. */
+const replicateAmong = (names: string[]) =>
+  [...nodes].map(([name, node]) =>
+    node.open("routes", { replicas: names.includes(name) ? names : [] }),
+  );
+
+const all = [...nodes.keys()];
+const stores = replicateAmong(all);
 const show = (what: string) => {
   const contents = new Set(stores.map((store) => JSON.stringify([...store.entries()].toSorted())));
   console.log(`${what}: ${[...contents].join("   and   ")}`);
 };
 
-for (const node of crowd.live)
-  crowd.command(node, "antiEntropy", { type: "open", ...routes, kind: "keyed" });
-mutate(first, { type: "set", key: "/a", value: "n1" });
-mutate(second, { type: "set", key: "/b", value: "n2" });
+stores[0].set("/a", "n1");
+stores[1].set("/b", "n2");
 crowd.run(10_000);
 show("10 s later");
 
 // One replica goes offline, and continues to write.
-offline.add(last);
-mutate(first, { type: "delete", key: "/a" });
-mutate(last, { type: "set", key: "/c", value: "n10" });
+replicateAmong(all.slice(0, 9));
+stores[0].delete("/a");
+stores[9].set("/c", "n10");
 crowd.run(10_000);
 show("one replica is offline");
 
-offline.delete(last);
+replicateAmong(all);
 crowd.run(30_000);
 show("the replica is back");

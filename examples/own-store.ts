@@ -85,37 +85,23 @@ class Logs implements DigestStore {
   }
 }
 
-const stores: Logs[] = [];
+const nodes: AntiEntropy<Logs>[] = [];
 const crowd = new Crowd({
   seed: 7,
   size: 50,
   latencyMs: [1, 20],
   loss: 0.2,
-  tenants: ({ name, peers, oracle }) => [
-    new AntiEntropy({
-      peers,
-      sampler: oracle,
-      epoch: 1_700_000_000,
-      make: () => {
-        const store = new Logs(name);
-        stores.push(store);
-        return { store, comparison: new ByDigest(store) };
-      },
-    }),
-  ],
+  tenants: ({ name, peers, oracle }) => {
+    const store = new Logs(name);
+    const make = () => ({ store, comparison: new ByDigest(store) });
+    const antiEntropy = new AntiEntropy({ peers, sampler: oracle, epoch: 0, make });
+    nodes.push(antiEntropy);
+    return [antiEntropy];
+  },
 });
 
-const target = { id: 1, store: "logs" };
-for (const node of crowd.live)
-  crowd.command(node, "antiEntropy", { type: "open", ...target, kind: "logs" });
-for (const [i, node] of crowd.live.slice(0, 4).entries()) {
-  crowd.command(node, "antiEntropy", {
-    type: "mutate",
-    ...target,
-    mutation: `hello ${i}`,
-    wallMs: crowd.now,
-  });
-}
+const stores = nodes.map((node) => node.open("logs"));
+for (const [i, node] of nodes.slice(0, 4).entries()) node.mutate("logs", `hello ${i}`);
 
 // Do not count the four lines that the writers hold themselves.
 const delivered = () => stores.flatMap(({ logs }) => [...logs.values()].flat()).length - 4;

@@ -1,16 +1,13 @@
 // Two key-value stores reconcile without a network: each receives the entries that it lacks.
 import { converse, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
 import { text } from "hearsay/codec";
-import { Sfc32 } from "hearsay/kernel";
 
-const wallMs = 1_700_000_000_000;
 const ann = new KeyedStore({ replica: "ann", value: text });
 const bob = new KeyedStore({ replica: "bob", value: text });
-ann.set("colour", "red", wallMs);
-bob.set("size", "large", wallMs);
+ann.set("colour", "red");
+bob.set("size", "large");
 
-const options = { rng: new Sfc32(1), wallMs };
-const reconcile = () => converse(new KeyedComparison(ann), new KeyedComparison(bob), options);
+const reconcile = () => converse(new KeyedComparison(ann), new KeyedComparison(bob));
 console.log(`messages to reconcile: ${reconcile()}`);
 console.log(`ann reads ${ann.get("size")}, and bob reads ${bob.get("colour")}`);
 console.log(`messages when the stores are equal: ${reconcile()}`);

@@ -3,7 +3,11 @@
  * @module
  */
 
-export { KeyedComparison, KeyedStore } from "../../../simulator/src/research/anti-entropy/index.ts";
+export {
+  KeyedComparison,
+  KeyedStore,
+  keyedStores,
+} from "../../../simulator/src/research/anti-entropy/index.ts";
 export type {
   Certificate,
   Entry,
@@ -23,6 +27,8 @@ export type {
   DigestStore,
   Direction,
   IncompleteReason,
+  OpenStoreOptions,
+  ReplicaName,
   Store,
   StoreCopies,
   StoreMaker,

@@ -36,6 +36,7 @@ import type {
   Peers,
   Rng,
   Tenant,
+  TenantHost,
   TenantInput,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { EventQueue } from "../time/event-queue.ts";
@@ -115,6 +116,8 @@ const CROWD_OPTIONS = optionNames<CrowdOptions>({
   onMessage: "a function",
 });
 
+/** The wall clock of all nodes when the crowd is created. */
+const START_WALL_MS = 1_700_000_000_000;
 const TIMEOUT: TenantInput = { type: "timeout" };
 /**
  * The maximum number of inputs that one step of a node may cause. Beyond it, the tenants are
@@ -395,7 +398,20 @@ export class Crowd<
     if (this.#options.tenants !== undefined && !Array.isArray(tenants))
       throw optionError("tenants", "a function that returns an array of protocols", tenants);
     this.#tenants.put(node, tenants ?? []);
+    tenants?.forEach((tenant, index) => tenant.attach?.(this.#hostOf(node, tenant, index)));
     this.#deliverAll(node, { type: "start", channels: peers.channelsOf() });
+  }
+
+  #hostOf(node: PeerId, tenant: Tenant, index: number): TenantHost {
+    return {
+      hasMemberList: true,
+      hasStreams: false,
+      command: (command) => {
+        const isRunning = this.isAlive(node) && this.#tenants.at(node, index) === tenant;
+        if (isRunning) this.#deliver(node, index, { type: "command", command });
+      },
+      wallMs: () => START_WALL_MS + this.#now,
+    };
   }
 
   #onTimeout(node: PeerId): void {

@@ -256,6 +256,11 @@ export class NodeMachine {
     return this.sessions.isSendingSlowly(now, pauseMs);
   }
 
+  /** The protocols of this node. @internal */
+  get protocols(): readonly Tenant[] {
+    return this.#tenants;
+  }
+
   /**
    * Handles one input, in this order:
    *

@@ -13,7 +13,13 @@
  * @module
  */
 import { HASHER, LazyMap, LazySet, NO_PEER, Sfc32 } from "../../core/kernel/index.ts";
-import type { Instant, PeerId, SessionEnd, SessionInput } from "../../core/kernel/index.ts";
+import type {
+  Instant,
+  PeerId,
+  PeerSampler,
+  SessionEnd,
+  SessionInput,
+} from "../../core/kernel/index.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Change, News, Offer } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
@@ -50,15 +56,23 @@ export class ChangeSender {
   /** The number of unlisted members to which a change is pushed immediately. */
   get fanout(): number {
     const { config, unlisted, neighbours } = this.#parts;
-    const isFlooding = neighbours !== undefined || config.newsFanout === Infinity;
-    return isFlooding ? unlisted.size : config.newsFanout;
+    return neighbours === undefined ? config.newsFanout : unlisted.size;
   }
 
-  /** All unlisted members, starting with the partners of this node. */
-  get partners(): readonly PeerId[] {
-    const { name, peers, unlisted } = this.#parts;
-    if (unlisted.size === this.orderedAmong) return this.order;
-    this.orderedAmong = unlisted.size;
+  /** All unlisted members that may have the store, starting with the partners of this node. */
+  partnersOf(store: string): readonly PeerId[] {
+    const { named, unlisted } = this.#parts;
+    const replicas = named.of(store);
+    if (replicas !== undefined) return this.#ordered(replicas);
+    if (unlisted.size !== this.orderedAmong) {
+      this.orderedAmong = unlisted.size;
+      this.order = this.#ordered(unlisted);
+    }
+    return this.order;
+  }
+
+  #ordered(unlisted: PeerSampler): PeerId[] {
+    const { name, peers } = this.#parts;
     const own = HASHER.begin(0).text(name).high;
     const rows = unlisted.sample(unlisted.size, NO_PEER, new Sfc32(0)).map((peer) => {
       const place = HASHER.begin(0).text(peers.nameOf(peer)).high;
@@ -66,8 +80,7 @@ export class ChangeSender {
     });
     const [next] = rows.toSorted((a, b) => a.distance - b.distance || a.peer - b.peer);
     if (next !== undefined) next.rank = -1;
-    this.order = rows.sort((a, b) => a.rank - b.rank || a.peer - b.peer).map(({ peer }) => peer);
-    return this.order;
+    return rows.sort((a, b) => a.rank - b.rank || a.peer - b.peer).map(({ peer }) => peer);
   }
 
   /** Recomputes the partners on their next use, because the membership may have changed. */
@@ -86,17 +99,22 @@ export class ChangeSender {
     isOneOfMany: boolean,
     context: InputContext,
   ): number {
-    const { unlisted, throttled } = this.#parts;
+    const { named, throttled, compare } = this.#parts;
+    const unlisted = named.of(change.store) ?? this.#parts.unlisted;
     let notified = 0;
     if (count === 0 || unlisted.size === 0) return notified;
     if (!isOneOfMany && this.#fitsPacket(change)) {
-      for (const peer of unlisted.sample(count, except, context.rng)) {
+      for (const peer of unlisted.sample(Math.min(count, unlisted.size), except, context.rng)) {
         if (throttled.send(change, peer, context.effects)) notified++;
       }
       return notified;
     }
-    const chosen = this.partners.slice(0, count + 1).filter((peer) => peer !== except);
-    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, context)) notified++;
+    const partners = this.partnersOf(change.store);
+    const chosen = partners.slice(0, count + 1).filter((peer) => peer !== except);
+    for (const peer of chosen.slice(0, count)) {
+      if (named.lacksSession(change.store, peer)) compare([change.store], peer, context);
+      else if (this.post(change, peer, context)) notified++;
+    }
     return notified;
   }
 

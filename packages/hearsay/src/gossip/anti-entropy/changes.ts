@@ -265,8 +265,11 @@ export class Changes {
       this.tree.forget(peer);
       this.multicasts.onGone(peer, context);
       for (const store of stores.names) this.offers.lost(store, peer, "declined", context);
-    } else if (this.offers.deadline !== NEVER && this.sender.partners.includes(peer)) {
-      for (const store of stores.names) this.offers.appeared(store, peer, ["declined"], context);
+    } else if (this.offers.deadline !== NEVER) {
+      for (const store of stores.names) {
+        if (this.sender.partnersOf(store).includes(peer))
+          this.offers.appeared(store, peer, ["declined"], context);
+      }
     }
   }
 
@@ -278,7 +281,9 @@ export class Changes {
     const { replicas, stores } = this.#parts;
     if (input.type === "sessionFree") {
       for (const store of stores.names) {
-        const mayHold = !replicas.lists(peer) || replicas.of(store).includes(peer);
+        const mayHold = this.#parts.named.has(store)
+          ? this.sender.partnersOf(store).includes(peer)
+          : !replicas.lists(peer) || replicas.of(store).includes(peer);
         if (mayHold) this.offers.appeared(store, peer, [], context);
       }
     } else if (input.type === "sessionDown") {

@@ -33,7 +33,7 @@ export interface AntiEntropyConfig {
   readonly maxStores: number;
   /**
    * The number of stores compared in one round. If there are more stores, the rounds rotate through
-   * them.
+   * them. Stores with named `replicas` are compared in every round.
    * @default 64
    */
   readonly storesPerRound: number;

@@ -6,15 +6,15 @@
  *
  * @module
  */
-import { checkParts } from "../../core/kernel/index.ts";
+import { checkParts, Sfc32 } from "../../core/kernel/index.ts";
 import type { Instant, Rng } from "../../core/kernel/index.ts";
 import type { Comparison, StoreTurn } from "./store.ts";
 
 export interface ConversationOptions {
-  /** Source of randomness. */
-  readonly rng: Rng;
-  /** The wall-clock time of both stores. */
-  readonly wallMs: number;
+  /** Source of randomness. @default a generator with a fixed seed */
+  readonly rng?: Rng;
+  /** The wall-clock time of both stores, if their writes were given times. @default 0 */
+  readonly wallMs?: number;
   /**
    * The maximum size of one message in bytes.
    * @default 262144
@@ -41,7 +41,11 @@ export interface ConversationOptions {
  * messages.
  * @throws DecodeError if one side cannot decode the other side's message
  */
-export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
+export function converse(
+  from: Comparison,
+  to: Comparison,
+  options: ConversationOptions = {},
+): number {
   // The default is so high that it only stops a comparison that would otherwise never end.
   const { maxSteps = 100_000, onWords } = checkParts(options, {
     wallMs: true,
@@ -67,7 +71,8 @@ export function converse(from: Comparison, to: Comparison, options: Conversation
 /** Creates a `StoreTurn` for use outside a machine. The store's events are discarded. */
 export function turnOf(options: ConversationOptions): StoreTurn {
   // The defaults equal those of the anti-entropy options `maxWordsBytes` and `packetBytes`.
-  const { rng, wallMs, maxBytes = 262_144, packetBytes = 1200, drop = () => {} } = options;
+  const { maxBytes = 262_144, packetBytes = 1200 } = options;
+  const { rng = new Sfc32(0), wallMs = 0, drop = () => {} } = options;
   return {
     now: wallMs as Instant,
     wallMs,

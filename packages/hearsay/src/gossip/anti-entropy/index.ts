@@ -22,6 +22,8 @@ export type {
   HostedStore,
   Store,
   StoreCopies,
+  OpenStoreOptions,
+  ReplicaName,
   StoreMaker,
   StoreOffering,
   IncompleteReason,

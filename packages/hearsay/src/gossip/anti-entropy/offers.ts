@@ -137,7 +137,7 @@ export class Offers {
     }
     const { copies } = wanted;
     for (const peer of queue.found.concat(
-      sender.partners.slice(0, Math.max(sender.fanout, copies)),
+      sender.partnersOf(store).slice(0, Math.max(sender.fanout, copies)),
     )) {
       if (asked.has(peer)) continue;
       const isSent = sender.offer(offer, peer, isOneOfMany, context);
@@ -326,7 +326,7 @@ export class Offers {
     return new Set([
       ...this.#tree.candidates(store),
       ...[...observed].filter((peer) => peers.has(peer)).reverse(),
-      ...this.#sender.partners,
+      ...this.#sender.partnersOf(store),
     ]);
   }
 

@@ -9,6 +9,7 @@ import type { Doubts } from "./doubts.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { Inflow } from "./inflow.ts";
 import type { InputContext } from "./input-context.ts";
+import type { NamedReplicas } from "./named-replicas.ts";
 import type { Neighbours } from "./neighbours.ts";
 import type { ListedReplicas, LostReplicas } from "./replicas.ts";
 import type { StoreTurn } from "./store.ts";
@@ -27,6 +28,8 @@ export interface AntiEntropyParts {
    * and no members otherwise.
    */
   readonly unlisted: PeerSampler;
+  /** The replicas that the program has named for stores. They replace `unlisted` for those stores. */
+  readonly named: NamedReplicas;
   /**
    * The protocol that chooses the neighbours, if the unlisted members are only the neighbours of
    * this node.

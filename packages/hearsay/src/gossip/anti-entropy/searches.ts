@@ -617,7 +617,8 @@ export class Searches {
    * are taken in rotation, and their number grows with each attempt.
    */
   #compareUnlisted(state: SearchState, context: InputContext): void {
-    const { unlisted, compare } = this.#parts;
+    const { named, compare } = this.#parts;
+    const unlisted = named.of(state.store) ?? this.#parts.unlisted;
     if (state.unlisted.length === 0)
       state.unlisted = unlisted.sample(unlisted.size, NO_PEER, context.rng);
     const next = state.unlisted.splice(
@@ -646,8 +647,9 @@ export class Searches {
    * search first.
    */
   #conclude(state: SearchState, search: StoreSearch, context: InputContext): void {
-    const { replicas, unlisted } = this.#parts;
+    const { replicas, named } = this.#parts;
     const { store } = state;
+    const unlisted = named.of(store) ?? this.#parts.unlisted;
     if (state.awaited?.size !== 0 || search.isReceiving(context.now)) return;
     if (!this.knowsReplicas(store) || (state.hasLost && context.now < this.busyUntil)) return;
     this.#askAll(state, replicas.candidates(), context);

@@ -62,6 +62,8 @@ export interface ComparisonHandler {
     poster: PeerId,
     context: InputContext,
   ): ComparisonPart[] | undefined;
+  /** See `NamedReplicas.lacksSession`. @default false */
+  lacksSession?(store: string, peer: PeerId): boolean;
   /** See `Store.streamed`. */
   streamed(store: string, isOpen: boolean, hasCome: boolean, now: Instant): void;
 }
@@ -119,6 +121,7 @@ export class ThrottledSender {
   readonly #peers: Peers;
   /** Whether every message is sent in a session, as it is between overlay neighbours. */
   readonly #onlyPosts: boolean;
+  #onlyDatagrams = false;
   readonly #maxFrame: number;
   readonly #readFrame: (reader: Reader) => AntiEntropyMessage;
   /** The answers and bytes that this round has used of its budget. */
@@ -148,6 +151,11 @@ export class ThrottledSender {
     this.#peers = peers;
     this.#maxFrame = config.maxWordsBytes + FRAME_BYTES;
     this.#readFrame = (reader) => readFrame(reader, config.maxWordsBytes);
+  }
+
+  /** Sends every message as a datagram from now on, because the host has nothing else. */
+  useOnlyDatagrams(): void {
+    this.#onlyDatagrams = true;
   }
 
   /** Resets the budget for a new round, and resumes the messages that have waited for it. */
@@ -224,7 +232,7 @@ export class ThrottledSender {
     }
     const size = sizeOfMessage(message);
     if (!this.#spend(size, effects)) return false;
-    if (message.type === "comparison" && size > this.#config.packetBytes) {
+    if (message.type === "comparison" && size > this.#config.packetBytes && !this.#onlyDatagrams) {
       return this.#dial(peer, message, effects);
     }
     effects.send(peer, message);
@@ -234,7 +242,8 @@ export class ThrottledSender {
   /** Sends a message in the session with the peer. Returns whether it was sent. */
   post(message: AntiEntropyMessage, peer: PeerId, effects: Effects, flow?: number): boolean {
     if (!this.#spend(sizeOfMessage(message), effects)) return false;
-    effects.post(peer, message, flow);
+    if (this.#onlyDatagrams) effects.send(peer, message);
+    else effects.post(peer, message, flow);
     return true;
   }
 
@@ -334,7 +343,8 @@ export class ThrottledSender {
     const isInFlight = store !== undefined && this.isComparing(store, peer);
     const to = this.#peers.addressOf(peer);
     const toPeer = [...this.streams.values()].filter((one) => one.to === to && !one.isFinished);
-    if (!isInFlight && toPeer.length >= STREAMS_PER_PEER) {
+    const lacksSession = store !== undefined && this.#handler.lacksSession?.(store, peer) === true;
+    if (!isInFlight && !lacksSession && toPeer.length >= STREAMS_PER_PEER) {
       effects.post(peer, message, COMPARISON_FLOW);
       return true;
     }

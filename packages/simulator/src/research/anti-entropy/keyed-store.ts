@@ -27,12 +27,17 @@ import {
   optionError,
   restoreState,
   saveState,
+  Sfc32,
   wiring,
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../../../../hearsay/src/core/kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
 import { entriesField, isNewer, MAX_KEY_BYTES, updateTimeOf, TICKS_PER_MS } from "./entry.ts";
-import { readField, writeField } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
+import {
+  readField,
+  turnOf,
+  writeField,
+} from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Entry } from "./entry.ts";
 import { resolveKeyedStoreOptions } from "./keyed-store-options.ts";
@@ -41,11 +46,14 @@ import type { KeyedStoreConfig, KeyedStoreOptions } from "./keyed-store-options.
 /** A change of a keyed store. */
 export type KeyedMutation<V> =
   | { readonly type: "set"; readonly key: string; readonly value: V }
-  | { readonly type: "delete"; readonly key: string };
+  | { readonly type: "delete"; readonly key: string }
+  | { readonly type: "apply"; readonly entry: Entry<V> };
 
 /** Emitted when a key is changed or deleted. */
 export interface EntryChanged<V> extends NodeEvent {
   readonly type: "entryChanged";
+  /** The name of the store in `AntiEntropy`. */
+  readonly store: string | undefined;
   readonly key: string;
   readonly value: V | undefined;
 }
@@ -70,6 +78,15 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
    */
   private readonly knownUntil = new Map<string, number>();
   private last = 0;
+  #name: string | undefined;
+  /** Runs a mutation. Without a machine there is no wall clock, so stamps are logical. */
+  #run = (mutation: KeyedMutation<V>): Uint8Array | undefined => {
+    const time = Math.max(this.last, mutation.type === "apply" ? updateTimeOf(mutation.entry) : 0);
+    return this.mutate(
+      mutation,
+      turnOf({ rng: new Sfc32(time >>> 0), wallMs: time / TICKS_PER_MS }),
+    );
+  };
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(given: KeyedStoreOptions<V> | ReplicaOptions<V>) {
@@ -106,38 +123,81 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     for (const { key, value } of this.table.entries()) if (value !== undefined) yield [key, value];
   }
 
-  /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL` */
-  set(key: string, value: V, wallMs: number): Entry<V> {
+  /** The value or the deletion of a key, with its version; `undefined` if there is neither. */
+  entry(key: string): Entry<V> | undefined {
+    return this.table.get(key) ?? this.dormant.get(key);
+  }
+
+  /** All values and active deletions, with their versions. */
+  versions(): Entry<V>[] {
+    return [...this.table.entries()];
+  }
+
+  /** Returns the entry that wins among the entries of one key, such as the answers of a quorum. */
+  static newest<V>(entries: Iterable<Entry<V> | null | undefined>): Entry<V> | undefined {
+    let newest: Entry<V> | undefined;
+    for (const entry of entries)
+      if (entry && (newest === undefined || isNewer(entry, newest))) newest = entry;
+    return newest;
+  }
+
+  /**
+   * Writes a value, and returns its entry. A store in `AntiEntropy` also spreads the change.
+   * @param wallMs the time of the write in an experiment; such a write bypasses `AntiEntropy`
+   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  set(key: string, value: V, wallMs?: number): Entry<V> {
     this.#checkKey(key);
-    const { maxValueBytes } = this.#config.limits;
     if (value === undefined)
       throw optionError("value", "a value (to remove a key, use delete)", value);
-    const size = this.#value.sizeOf(value);
-    if (size > maxValueBytes) {
-      throw new HearsayError(
-        "ERR_MESSAGE_TOO_LARGE",
-        `the value has ${size} bytes, but the limit is ${maxValueBytes}`,
-      );
-    }
+    if (wallMs === undefined) return this.#written({ type: "set", key, value: this.#copy(value) });
+    this.#checkSize(this.#value.sizeOf(value));
     return this.#write({ key, value, certificate: undefined }, wallMs);
   }
 
   /**
    * Deletes a key. Writes a death certificate even if the key is unknown here, so that earlier
    * writes on other nodes are deleted too.
+   * @param wallMs the time of the write in an experiment, as in `set`
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
-  delete(key: string, wallMs: number, rng: Rng): Entry<V> {
+  delete(key: string, wallMs?: number, rng?: Rng): Entry<V> {
     this.#checkKey(key);
+    if (wallMs === undefined) return this.#written({ type: "delete", key });
     const sites =
       this.#config.retentionSites === 0
         ? []
-        : this.#config.drawSites(this.#config.retentionSites, rng);
+        : this.#config.drawSites(this.#config.retentionSites, rng ?? new Sfc32(0));
     const certificate = { activation: 0, by: this.origin, sites };
     return this.#write({ key, value: undefined, certificate }, wallMs);
   }
 
-  mutate(mutation: Saved, turn: StoreTurn): Uint8Array {
+  /**
+   * Stores an entry of another replica with its version. Returns false if this store already has
+   * that version or a newer version.
+   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  apply(entry: Entry<V>): boolean {
+    const [copy] = decodable("entry", "an entry of a KeyedStore", entry, () =>
+      readField(this.field, writeField(this.field, [entry])),
+    ) as [Entry<V>];
+    if (copy.value !== undefined) this.#checkSize(this.#value.sizeOf(copy.value));
+    return this.#run({ type: "apply", entry: copy }) !== undefined;
+  }
+
+  /** @internal */
+  attach(name: string, mutate: (mutation: Saved) => Uint8Array | undefined): void {
+    this.#name = name;
+    this.#run = mutate;
+  }
+
+  mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as KeyedMutation<V>;
+    if (asked.type === "apply") {
+      const refusal = this.#refusal(asked.entry, turn.wallMs);
+      if (refusal !== undefined) throw refusalError(refusal, asked.entry);
+      return this.take(asked.entry, turn) ? writeField(this.field, [asked.entry]) : undefined;
+    }
     const entry =
       asked.type === "set"
         ? this.set(asked.key, asked.value, turn.wallMs)
@@ -222,6 +282,28 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     }
   }
 
+  #checkSize(size: number): void {
+    const { maxValueBytes } = this.#config.limits;
+    if (size <= maxValueBytes) return;
+    throw new HearsayError(
+      "ERR_MESSAGE_TOO_LARGE",
+      `the value has ${size} bytes, but the limit is ${maxValueBytes}`,
+    );
+  }
+
+  /** Returns the value as other replicas decode it, so that no replica will refuse the write. */
+  #copy(value: V): V {
+    const expected = "a value that the store's codec accepts";
+    const encoded = decodable("value", expected, value, () => writeField(this.#value, value));
+    this.#checkSize(encoded.length);
+    return decodable("value", expected, value, () => readField(this.#value, encoded));
+  }
+
+  #written(mutation: KeyedMutation<V>): Entry<V> {
+    // A listener may already have overwritten the key, so the delta is the only source.
+    return readField(this.field, this.#run(mutation) as Uint8Array)[0] as Entry<V>;
+  }
+
   #write(written: Pick<Entry<V>, "key" | "value" | "certificate">, wallMs: number): Entry<V> {
     const { maxEntries } = this.#config.limits;
     const { key, value } = written;
@@ -302,7 +384,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   #refusal(
     { key, stamp, origin, value, certificate }: Entry<V>,
     wallMs: number,
-  ): string | undefined {
+  ): Refusal | undefined {
     if ((value === undefined) !== (certificate !== undefined) || origin === "") return "illFormed";
     const time = certificate?.activation ?? stamp;
     if (time < stamp || stamp === 0) return "illFormed";
@@ -318,7 +400,28 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   #notify({ key, value }: Entry<V>, turn: StoreTurn): void {
-    turn.notify<EntryChanged<V>>({ type: "entryChanged", key, value });
+    turn.notify<EntryChanged<V>>({ type: "entryChanged", store: this.#name, key, value });
+  }
+}
+
+type Refusal = "illFormed" | "clockAhead" | "tooManyEntries" | "tooManyOrigins";
+
+function refusalError(refusal: Refusal, entry: Entry<unknown>): HearsayError {
+  if (refusal === "illFormed") return optionError("entry", "an entry of a KeyedStore", entry);
+  if (refusal === "clockAhead") {
+    const message = `an entry of ${entry.origin} is more than maxAheadMs in the future`;
+    return new HearsayError("ERR_STATE", `${message}. Synchronize the clocks of the nodes`);
+  }
+  const limit = refusal === "tooManyEntries" ? "maxEntries" : "maxOrigins";
+  return new HearsayError("ERR_QUEUE_FULL", `the store is full. Raise limits.${limit}`);
+}
+
+/** Runs a codec on a program's argument, and reports any failure as a wrong argument. */
+function decodable<T>(name: string, expected: string, given: unknown, code: () => T): T {
+  try {
+    return code();
+  } catch {
+    throw optionError(name, expected, given);
   }
 }
 

@@ -92,6 +92,7 @@ export class ScriptedSearch extends Script<Searches> {
         isSettled: () => this.isSettled,
       },
       inflow: { isQueueing: () => this.isQueueing },
+      named: { of: () => undefined },
       unlisted: { sample: () => [...this.unlisted] },
       stores: { get: row, find: row },
       isOffered: () => this.isOffered,

@@ -46,7 +46,12 @@ type SwimEvent =
 /** The events of the library's stores, which `AntiEntropy` passes on. */
 type StoreEvent =
   | MapEvent
-  | { readonly type: "entryChanged"; readonly key: string; readonly value: unknown };
+  | {
+      readonly type: "entryChanged";
+      readonly store: string;
+      readonly key: string;
+      readonly value: unknown;
+    };
 
 type BroadcastEvent = Delivered | PublishRefused;
 
