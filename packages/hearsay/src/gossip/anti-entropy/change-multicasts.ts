@@ -222,7 +222,7 @@ export class ChangeMulticasts {
     const first = this.#parts.replicas.of(store);
     this.own.set(id, { store, delta, ticket, first, isDirect: false });
     this.bytes += delta.length;
-    const { partners } = this.#sender;
+    const partners = this.#sender.partnersOf(store);
     if (partners.length === 0) return this.#send(id, { store, delta }, context);
     const peers = new Set<PeerId>();
     for (const peer of partners) {

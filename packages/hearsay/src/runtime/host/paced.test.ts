@@ -33,7 +33,7 @@ function driverOf(machine = { deadline: NEVER }) {
     onEvent: ({ type }) => note(type),
     onTrouble: (error) => note(error.message),
   });
-  driver.start(machine as NodeMachine, {
+  driver.start(Object.assign(machine, { protocols: [] as unknown }) as NodeMachine, {
     handle(input, _now, _rng, effects) {
       if (input.type === "datagram" || input.type === "chunk") note(`${input.bytes.at(-1)}`);
       if (input.type === "ended" || input.type === "timeout") note(input.type);

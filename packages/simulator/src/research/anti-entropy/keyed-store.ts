@@ -47,7 +47,7 @@ import type { KeyedStoreConfig, KeyedStoreOptions } from "./keyed-store-options.
 export type KeyedMutation<V> =
   | { readonly type: "set"; readonly key: string; readonly value: V }
   | { readonly type: "delete"; readonly key: string }
-  | { readonly type: "apply"; readonly entry: Entry<V> };
+  | { readonly type: "apply" | "discard"; readonly entry: Entry<V> };
 
 /** Emitted when a key is changed or deleted. */
 export interface EntryChanged<V> extends NodeEvent {
@@ -178,11 +178,17 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   apply(entry: Entry<V>): boolean {
-    const [copy] = decodable("entry", "an entry of a KeyedStore", entry, () =>
-      readField(this.field, writeField(this.field, [entry])),
-    ) as [Entry<V>];
-    if (copy.value !== undefined) this.#checkSize(this.#value.sizeOf(copy.value));
-    return this.#run({ type: "apply", entry: copy }) !== undefined;
+    return this.#run({ type: "apply", entry: this.#copyEntry(entry) }) !== undefined;
+  }
+
+  /**
+   * Removes an entry from this replica without a death certificate, unless its key has a newer
+   * version. Use it for a hint that has been delivered. Other replicas would restore the entry.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
+   */
+  discard(entry: Entry<V>): void {
+    const copy = this.#copyEntry(entry);
+    if (this.table.get(copy.key) !== undefined) this.#run({ type: "discard", entry: copy });
   }
 
   /** @internal */
@@ -193,10 +199,9 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as KeyedMutation<V>;
-    if (asked.type === "apply") {
-      const refusal = this.#refusal(asked.entry, turn.wallMs);
-      if (refusal !== undefined) throw refusalError(refusal, asked.entry);
-      return this.take(asked.entry, turn) ? writeField(this.field, [asked.entry]) : undefined;
+    if ("entry" in asked) {
+      if (asked.type === "apply") return this.#apply(asked.entry, turn);
+      return void this.#discard(asked.entry, turn);
     }
     const entry =
       asked.type === "set"
@@ -276,6 +281,20 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     restoreState(this, saved);
   }
 
+  #apply(entry: Entry<V>, turn: StoreTurn): Uint8Array | undefined {
+    const refusal = this.#refusal(entry, turn.wallMs);
+    if (refusal !== undefined) throw refusalError(refusal, entry);
+    return this.take(entry, turn) ? writeField(this.field, [entry]) : undefined;
+  }
+
+  #discard(entry: Entry<V>, turn: StoreTurn): void {
+    const known = this.table.get(entry.key);
+    if (known === undefined || isNewer(known, entry)) return;
+    this.table.delete(this.table.slotOf(entry.key) as number);
+    this.expiries.delete(entry.key);
+    this.#notify({ ...known, value: undefined }, turn);
+  }
+
   #checkKey(key: unknown): void {
     if (typeof key !== "string" || utf8Size(key) > MAX_KEY_BYTES) {
       throw optionError("key", `a string of at most ${MAX_KEY_BYTES} bytes`, key);
@@ -297,6 +316,14 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     const encoded = decodable("value", expected, value, () => writeField(this.#value, value));
     this.#checkSize(encoded.length);
     return decodable("value", expected, value, () => readField(this.#value, encoded));
+  }
+
+  #copyEntry(entry: Entry<V>): Entry<V> {
+    const [copy] = decodable("entry", "an entry of a KeyedStore", entry, () =>
+      readField(this.field, writeField(this.field, [entry])),
+    ) as [Entry<V>];
+    if (copy.value !== undefined) this.#checkSize(this.#value.sizeOf(copy.value));
+    return copy;
   }
 
   #written(mutation: KeyedMutation<V>): Entry<V> {

@@ -87,7 +87,7 @@ test.for([
       const nodes: GossipNode<Stores[]>[] = [];
       for (let i = 0; i < 40; i++) {
         const seeds = nodes.slice(0, 1).map(({ address }): string => address);
-        const options = { name: isNamed ? `n${i}` : undefined, seeds, protocol, tenants };
+        const options = { ...(isNamed && { name: `n${i}` }), seeds, protocol, tenants };
         const node = await new Promise<GossipNode<Stores[]>>((resolve) => {
           cluster.spawn(`n${i}`, () => resolve(createGossip(options)));
         });

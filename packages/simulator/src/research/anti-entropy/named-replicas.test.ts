@@ -80,6 +80,15 @@ describe("calls of a keyed store", () => {
     expect(c.versions()).toEqual([deletion]);
   });
 
+  test("discarding an entry leaves no certificate, and keeps a newer version", () => {
+    const hints = crowdOf(1).node(0).open("hints", { replicas: [] });
+    const [older, newer] = [hints.set("key", "old"), hints.set("key", "new")];
+    hints.discard(older);
+    expect(hints.versions()).toEqual([newer]);
+    hints.discard(newer);
+    expect(hints.versions()).toEqual([]);
+  });
+
   test("a wrong call throws a code, and changes nothing", () => {
     const { node, open } = crowdOf(3);
     const [a, b] = open("s", [0, 1, 2]);
