@@ -76,6 +76,7 @@ function guest(
     },
     handle: (input, now, rng, effects) => tenant.handle(input, now, rng, effects),
     ...(tenant.handleSession && { handleSession: tenant.handleSession.bind(tenant) }),
+    ...(tenant.attach && { attach: tenant.attach.bind(tenant) }),
     ...(tenant.save && { save: tenant.save.bind(tenant) }),
     ...(tenant.restore && { restore: tenant.restore.bind(tenant) }),
   };

@@ -4,7 +4,13 @@ import { AntiEntropy, keyedStores } from "../../../../hearsay/src/entry/anti-ent
 import type { AntiEntropyConfig } from "../../../../hearsay/src/entry/anti-entropy.ts";
 import { text } from "../../../../hearsay/src/entry/codec.ts";
 import { createGossip } from "../../../../hearsay/src/entry/gossip.ts";
-import type { GossipNode, TenantContext } from "../../../../hearsay/src/entry/gossip.ts";
+import type {
+  GossipNode,
+  HearsayError,
+  TenantContext,
+} from "../../../../hearsay/src/entry/gossip.ts";
+import { channel, NEVER } from "../../../../hearsay/src/entry/kernel.ts";
+import type { Tenant } from "../../../../hearsay/src/entry/kernel.ts";
 import { readRecording } from "../../../../hearsay/src/entry/recording.ts";
 import { replayNode } from "../../../../hearsay/src/entry/runtime.ts";
 import { VirtualCluster } from "../../programs/virtual-cluster.ts";
@@ -60,7 +66,7 @@ test("member nodes find their replicas by name, also after a restart", async () 
   await cluster.run(async () => {
     await cluster.form(
       Array.from({ length: 12 }, (_, i) => `n${i}`),
-      { tenants, maps: false },
+      { tenants },
     );
     for (const range of replicas.map(open)[0] ?? []) range.set("key", LARGE);
     await cluster.until(() => replicas.every((name) => sizeOf(of(name)) === 64), { within: 500 });
@@ -110,6 +116,29 @@ test.for([
   },
 );
 
+test("a protocol that writes from its handle gets an error, and changes nothing", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const { tenants, of } = protocols();
+  const codes: unknown[] = [];
+  const writer: Tenant = {
+    name: "writer",
+    wire: { channel: channel("q"), messages: [] },
+    deadline: NEVER,
+    handle({ type }) {
+      try {
+        if (type === "command") of("a").open("s");
+      } catch (error) {
+        codes.push((error as HearsayError).code);
+      }
+    },
+  };
+  await cluster.run(async () => {
+    await cluster.form(["a"], { tenants: (context) => [...tenants(context), writer] });
+    cluster.node("a").command("writer", { type: "write" });
+  });
+  expect([codes, of("a").stores]).toEqual([["ERR_STATE"], []]);
+});
+
 test("a replay repeats the calls of a recorded node", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const { tenants, of } = protocols();
@@ -117,8 +146,8 @@ test("a replay repeats the calls of a recorded node", async () => {
   const sink = { begin: () => (tape = ""), write: (part: string) => (tape += part) };
   const replicas = ["a", "b"];
   await cluster.run(async () => {
-    await cluster.form(["a"], { tenants, maps: false, recording: { sink } });
-    await cluster.form(["b"], { tenants, maps: false, seeds: [cluster.node("a").address] });
+    await cluster.form(["a"], { tenants, recording: { sink } });
+    await cluster.form(["b"], { tenants, seeds: [cluster.node("a").address] });
     const [a, b] = [of("a").open("s", { replicas }), of("b").open("s", { replicas })];
     a.set("one", "1");
     a.apply(b.set("two", "2"));
