@@ -41,3 +41,6 @@ export type { PauseOptions } from "./world/pause-options.ts";
 export type { WireMode } from "./network/udp.ts";
 export * from "./world/world.ts";
 export type { WorldEvent, WorldOptions, WorldSend } from "./world/world-options.ts";
+export type { ClusterTimeline, TimelineOptions } from "./timeline/cluster-timeline.ts";
+export type { TimelineEntry } from "./timeline/entry.ts";
+export type { TimelineFilter } from "./timeline/timeline-filter.ts";

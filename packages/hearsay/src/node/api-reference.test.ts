@@ -109,6 +109,12 @@ const GROUPS: readonly Group[] = [
     from: [["../../simulator/src/deployments/virtual-deployment.ts", "VirtualDeployment"]],
   },
   {
+    title: "Timeline",
+    intro:
+      "`cluster.timeline`, and the `timeline` of a `TrialError`. Each entry has `at`, `kind`, `type`, `fields` and `text`, and may have `node`, `protocol` and `name`. A message also has `to`, and may have `arrivedAt`, `delayedBy` and `lost`.",
+    from: [["../../simulator/src/timeline/cluster-timeline.ts", "ClusterTimeline"]],
+  },
+  {
     title: "Virtual disk",
     intro: "`cluster.disk(name)`.",
     from: [["../../simulator/src/programs/virtual-disk.ts", "VirtualDisk"]],

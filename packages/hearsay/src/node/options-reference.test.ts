@@ -241,6 +241,14 @@ const GROUPS: readonly Group[] = [
     from: [["../../simulator/src/programs/virtual-cluster.ts", "VirtualClusterOptions"]],
   },
   {
+    title: "trace of a VirtualCluster",
+    from: [["../../simulator/src/timeline/cluster-timeline.ts", "TimelineOptions"]],
+  },
+  {
+    title: "timeline.filter(filter)",
+    from: [["../../simulator/src/timeline/timeline-filter.ts", "TimelineFilter"]],
+  },
+  {
     title: "Trial",
     intro:
       "What `runCampaign` and `runTrial` of `hearsay/sim` [test](testing.md#find-faults-that-you-did-not-think-of).",

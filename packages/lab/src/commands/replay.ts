@@ -5,6 +5,7 @@
 import type { Terminal } from "@hearsay/terminal";
 import { LAB_COMMANDS } from "@hearsay/terminal/lab-commands";
 import type { Command, End } from "@hearsay/terminal/program";
+import { collect } from "./repeated-flag.ts";
 
 const REPLAY_HELP = `
 FILE is a recording made by "hearsay agent --record". It can also be a trace from the simulator, which is only printed.
@@ -25,14 +26,11 @@ export function addReplay(program: Command, terminal: Terminal, end: End): void 
     .option("--break <condition>", "stop when this happens; repeatable", collect)
     .option("--verbose", "show every input and output, not only events")
     .option("--node <name>", "replay only this node of a trace")
+    .option("--tenants <module>", "a module whose default export is the node's option tenants")
     .option("--json", "print a line of JSON for each input")
     .addHelpText("after", REPLAY_HELP)
     .action(async (file: string, flags) => {
       const { runReplay } = await import("../replay/replay-command.ts");
       end(await runReplay(file, flags, terminal));
     });
-}
-
-function collect(text: string, previous: readonly string[] = []): string[] {
-  return [...previous, text];
 }

@@ -6,6 +6,7 @@
 import type { Terminal } from "@hearsay/terminal";
 import { LAB_COMMANDS } from "@hearsay/terminal/lab-commands";
 import type { Command, End } from "@hearsay/terminal/program";
+import { collect } from "./repeated-flag.ts";
 import { spelled } from "./spelled.ts";
 import { scenarioUsageText } from "../sim/scenario-usage.ts";
 import { wholeNumber } from "./whole-number.ts";
@@ -116,6 +117,11 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
       "--workers <number>",
       "number of threads (default: one per core)",
       wholeNumber("--workers", 1),
+    )
+    .option(
+      "--timeline <filter>",
+      'print what matches in each shrunk run: all, or fields such as "node=n1 type=request,answer"; repeatable',
+      collect,
     )
     .option("--json", "print JSON")
     .addHelpText("after", TRIALS_HELP)

@@ -17,6 +17,7 @@ import { readLines } from "@hearsay/terminal/lines";
 import { printable } from "@hearsay/terminal/printable";
 import { EXIT, UsageError, written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
+import { defaultFunctionOf } from "../files/default-export.ts";
 import { readInputFile } from "../files/input-file.ts";
 import { ProgressLine } from "../workers/progress-line.ts";
 import { breakCondition } from "./break-condition.ts";
@@ -34,6 +35,8 @@ export interface ReplayFlags {
   readonly json?: boolean;
   /** The only node whose records are shown from a trace. */
   readonly node?: string;
+  /** A module whose default export is the recorded node's option `tenants`. */
+  readonly tenants?: string;
 }
 
 /**
@@ -73,9 +76,16 @@ export async function runReplay(
     }
     return printTrace(recording, flags, terminal);
   }
+  const tenants =
+    flags.tenants === undefined
+      ? undefined
+      : await defaultFunctionOf<Parameters<typeof replayNode>[1]>(
+          flags.tenants,
+          "the node's own protocols",
+        );
   let node: ReplayedHearsayNode;
   try {
-    node = ofFile(file, () => replayNode(recording));
+    node = ofFile(file, () => replayNode(recording, tenants));
   } catch (error) {
     const hasState = recording.records.some(({ record }) => record === "state");
     if (!(error instanceof UsageError) || hasStops || !hasState) throw error;

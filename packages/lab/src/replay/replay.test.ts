@@ -2,13 +2,15 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { createNode } from "hearsay";
 import type { HearsayNode, NodeOptions } from "hearsay";
 import type { Tenant } from "hearsay/kernel";
 import { headOf, lineOf, OLDEST_READABLE_VERSION } from "hearsay/internal";
 import { readRecording } from "hearsay/recording";
 import type { HeadRecord } from "hearsay/recording";
-import { World } from "hearsay/sim";
+import { replayNode } from "hearsay/runtime";
+import { VirtualCluster, World } from "hearsay/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCommand } from "../index.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
@@ -61,6 +63,35 @@ async function replay(args: readonly string[], input = "") {
 }
 
 describe("hearsay replay", () => {
+  it("names a protocol that it lacks, and replays it with --tenants", async () => {
+    const [module, recorded] = [join(folder, "tenants.mjs"), join(folder, "own.recording")];
+    writeFileSync(
+      module,
+      `export default () => [{ name: "quiet", wire: { channel: "q", messages: [] },
+        deadline: Infinity, handle() {}, save: () => ({}), restore() {} }];`,
+    );
+    const { default: tenants } = (await import(pathToFileURL(module).href)) as {
+      default: () => Tenant[];
+    };
+    let text = "";
+    const sink = { begin: () => {}, write: (line: string) => void (text += line) };
+    const cluster = new VirtualCluster();
+    await cluster.launch({ name: "a", tenants, recording: { sink } });
+    await cluster.sleep("2s");
+    writeFileSync(recorded, text);
+
+    const remedy = /protocol "quiet".*replayNode\(recording, tenants\).*--tenants MODULE/u;
+    expect(() => replayNode(readRecording(text))).toThrow(remedy);
+    expect(await replay([recorded])).toMatchObject({
+      status: 1,
+      stderr: expect.stringMatching(remedy),
+    });
+    expect(await replay([recorded, "--tenants", module])).toMatchObject({ status: 0, stderr: "" });
+    expect((await replay([file, "--tenants", module])).stderr).toMatch(
+      /only the recorded.*"quiet"/u,
+    );
+  });
+
   it("accepts only the recorded node for --node", async () => {
     expect((await replay([file, "--node", "a"])).status).toBe(0);
     expect(await replay([file, "--node", "zz"])).toMatchObject({ status: 2, stdout: "" });

@@ -2,11 +2,10 @@
  * Runs one trial of a program in a thread. Input and result are plain data.
  * @module
  */
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
-import { CommandError } from "@hearsay/terminal";
+import { HearsayError } from "hearsay/kernel";
 import { runCampaign, TrialError } from "hearsay/sim";
-import type { Trial } from "hearsay/sim";
+import type { ClusterTimeline, TimelineFilter, Trial } from "hearsay/sim";
+import { defaultFunctionOf } from "../files/default-export.ts";
 import { sharedState } from "./shared-state.ts";
 
 export interface TrialJob {
@@ -18,6 +17,8 @@ export interface TrialJob {
    */
   readonly file?: string | undefined;
   readonly faults?: readonly string[] | undefined;
+  /** Selects the entries of a failure's timeline. @default no timeline */
+  readonly timeline?: readonly TimelineFilter[] | undefined;
 }
 
 export interface TrialResult {
@@ -26,29 +27,44 @@ export interface TrialResult {
   /** How often each fault command was executed. */
   readonly faults: Readonly<Record<string, number>>;
   /** The error, and the smallest set of faults that was found to cause it. */
-  readonly failure?: { readonly message: string; readonly faults: string };
+  readonly failure?: {
+    readonly message: string;
+    readonly faults: string;
+    readonly node?: string | undefined;
+    readonly timeline?: string | undefined;
+  };
 }
 
 export default async function runTrialJob(job: TrialJob): Promise<TrialResult> {
   const { seed, nodes, file, faults } = job;
-  const make = file === undefined ? sharedState : await trialOf(file);
+  const make =
+    file === undefined
+      ? sharedState
+      : await defaultFunctionOf<(seed: number) => Trial>(file, "a trial");
   try {
     const options = { seeds: 1, firstSeed: seed, nodes, ...(faults && { faults }) };
     const report = await runCampaign(make, options);
     return { seed, virtualMs: report.virtualMs, faults: report.faults };
   } catch (error) {
     if (!(error instanceof TrialError)) throw error;
-    const { message, faults: fewest, report } = error;
-    return { seed, virtualMs: report.virtualMs, faults: {}, failure: { message, faults: fewest } };
+    const { message, faults: fewest, node, report } = error;
+    const [filter, ...others] = job.timeline ?? [];
+    const timeline = filter && textOf(error.timeline, filter, others);
+    const failure = { message, faults: fewest, node, timeline };
+    return { seed, virtualMs: report.virtualMs, faults: {}, failure };
   }
 }
 
-/** @throws CommandError */
-async function trialOf(file: string): Promise<(seed: number) => Trial> {
-  const url = pathToFileURL(resolve(file)).href;
-  const module = (await import(url).catch((error: Error) => {
-    throw new CommandError(`${file} cannot be loaded: ${error.message}`);
-  })) as { readonly default?: unknown };
-  if (typeof module.default === "function") return module.default as (seed: number) => Trial;
-  throw new CommandError(`${file}: expected a default export, a function that returns a trial`);
+/** A filter may name a node that only other trials have, which must not hide the failure. */
+function textOf(
+  timeline: ClusterTimeline,
+  filter: TimelineFilter,
+  others: TimelineFilter[],
+): string {
+  try {
+    return String(timeline.filter(filter, ...others));
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    return `--timeline: ${error.message}\n`;
+  }
 }

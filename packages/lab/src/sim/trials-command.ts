@@ -13,6 +13,7 @@ import type { Work } from "../workers/pool.ts";
 import { withProgress } from "../workers/progress.ts";
 import { nodesOf } from "./campaign-command.ts";
 import { countersText, doneText, jobsOf, MS_PER_HOUR, printReport, total } from "./seed-batch.ts";
+import { timelineFilterOf } from "./timeline-flag.ts";
 import runTrialJob from "./trial-work.ts";
 import type { TrialJob, TrialResult } from "./trial-work.ts";
 
@@ -23,6 +24,8 @@ export interface TrialsFlags {
   readonly nodes: string;
   /** The names of the faults to inject, separated by commas. */
   readonly faults?: string;
+  /** Filters of the timeline of each failure. */
+  readonly timeline?: readonly string[];
   readonly workers?: number;
   readonly json?: boolean;
 }
@@ -40,7 +43,8 @@ export async function runTrialsCommand(
   const nodes = nodesOf(flags.nodes);
   const faults = flags.faults?.split(",");
   checkFaults(faults);
-  const jobs: TrialJob[] = jobsOf(flags, { nodes, file, faults });
+  const timeline = flags.timeline?.map(timelineFilterOf);
+  const jobs: TrialJob[] = jobsOf(flags, { nodes, file, faults, timeline });
   const { workers } = flags;
   const results = await withProgress(terminal, "trials", ({ signal, step, expect }) => {
     expect(jobs.length);
@@ -77,7 +81,10 @@ function textOf({ trials, missing, virtualHours, faults, failures }: TrialsRepor
     ["commands", countersText(faults)],
     ["failures", `${failures.length}`],
   ];
-  const failureLines = failures.map(({ failure }) => `\n${failure?.message}`);
+  const failureLines = failures.map(({ seed, failure }) => {
+    const hint = `To see why, add --seed ${seed} --seeds 1 --timeline all`;
+    return `\n${failure?.message}\n${failure?.timeline?.trimEnd() ?? hint}`;
+  });
   return [columns(["TRIALS", ""], figures), ...failureLines].join("\n");
 }
 

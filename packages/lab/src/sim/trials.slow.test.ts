@@ -48,6 +48,33 @@ describe("hearsay sim trials", () => {
     expect(JSON.parse(passed.out)).toMatchObject({ trials: 2, missing: 0, failures: [] });
   });
 
+  test("names the seed and the node of a failure, and prints its filtered timeline", async () => {
+    const path = program(
+      "ask.mjs",
+      `export default () => ({
+        async program(node, platform) {
+          node.handle("ask", () => "no");
+          await platform.sleep("1s");
+          if (node.name === "n2") throw new Error(await node.requestTo("n1", "ask"));
+        },
+        check: (cluster) => cluster.sleep("5s"),
+      });`,
+    );
+    const args = [path, "--seed", "7", "--seeds", "1", "--nodes", "2", "--faults", "clock"];
+    const { out } = await trials(
+      ...args,
+      "--timeline",
+      "type=answer name=ask",
+      "--timeline",
+      "kind=failure",
+    );
+    expect(out).toMatch(/seed 7, node n2, /u);
+    expect(out).toMatch(/n1 +→ n2 requests answer "ask".*\n.*n2 +FAILED: no\n$/u);
+    for (const wrong of ["n1", "kind=ping", "colour=red"]) {
+      expect(await trials(...args, "--timeline", wrong)).toMatchObject({ status: 2, out: "" });
+    }
+  });
+
   test("refuses what is no program, and faults that do not exist", async () => {
     expect(await trials("--faults", "fire")).toMatchObject({ status: 2 });
     const path = program("empty.mjs", "export const nothing = 1;");

@@ -6,9 +6,14 @@
  * @see docs/testing.md
  * @module
  */
-import { checkInteger, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  checkInteger,
+  describeThrown,
+  HearsayError,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import { optionNames, pickOptions } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
+import type { ClusterTimeline } from "../timeline/cluster-timeline.ts";
 import { runSeeds } from "./runner.ts";
 import type { CampaignSubject } from "./runner.ts";
 import { runAsync } from "./steps.ts";
@@ -64,15 +69,22 @@ export class TrialError extends HearsayError {
    * reproduce the failure.
    */
   readonly faults: string;
+  /** The node whose code threw the error. It is `undefined` if `check` or `always` threw it. */
+  readonly node: string | undefined;
+  /** The run with `faults`, including all messages and events. */
+  readonly timeline: ClusterTimeline;
   readonly report: TrialReport;
 
   constructor(seed: number, faults: string, report: TrialReport) {
-    const why = report.error instanceof Error ? report.error.message : String(report.error);
+    const why = describeThrown(report.error).message;
+    const where = report.node === undefined ? "" : `node ${report.node}, `;
     const lines = faults.trim().split("\n");
-    const message = `seed ${seed}, ${WHERE[report.phase]}: ${why}\nRun it again with runTrial(trial, faults):\n  ${lines.join("\n  ")}`;
+    const message = `seed ${seed}, ${where}${WHERE[report.phase]}: ${why}\nRun it again with runTrial(trial, faults):\n  ${lines.join("\n  ")}`;
     super("ERR_TRIAL", message, { cause: report.error, isMultiline: true });
     this.seed = seed;
     this.faults = faults;
+    this.node = report.node;
+    this.timeline = report.timeline;
     this.report = report;
   }
 }
@@ -108,7 +120,7 @@ export async function runCampaign<
   const subject: CampaignSubject<TrialReport> = {
     plan: (seed) =>
       options.plan?.(seed) ?? planTrial(seed, pickOptions(TRIAL_PLAN_OPTIONS, options)),
-    run: (plan, seed) => runTrial(make(seed), plan),
+    run: (plan, seed) => runTrial(trialOf(make, seed), plan),
     failureOf: (report) => ("error" in report ? report.phase : undefined),
     onPassed: (report, plan) => {
       virtualMs += report.virtualMs;
@@ -116,6 +128,18 @@ export async function runCampaign<
     },
   };
   const { seed, smallest } = await runAsync(runSeeds(subject, { firstSeed, seeds, maxTries }));
-  if (smallest !== undefined) throw new TrialError(seed, smallest.plan, smallest.report);
-  return { seeds, virtualMs, faults };
+  if (smallest === undefined) return { seeds, virtualMs, faults };
+  // Only the shrunk run is traced. It can pass if the trial depends on more than its seed.
+  const traced = await runTrial(trialOf(make, seed), smallest.plan, { trace: true });
+  throw new TrialError(seed, smallest.plan, "error" in traced ? traced : smallest.report);
+}
+
+/** @throws HearsayError `ERR_HANDLER` */
+function trialOf<T>(make: (seed: number) => T, seed: number): T {
+  try {
+    return make(seed);
+  } catch (cause) {
+    const message = `seed ${seed}: the function that makes the trial threw: ${describeThrown(cause).message}`;
+    throw new HearsayError("ERR_HANDLER", message, { cause });
+  }
 }

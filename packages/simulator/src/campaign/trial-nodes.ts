@@ -96,6 +96,7 @@ export class TrialNodes {
   async #add(name: string, line: number): Promise<void> {
     if (this.#names.has(name)) throw new ScenarioError(line, `node ${name} already exists`);
     this.#names.add(name);
+    this.#cluster.log.fault("add", `add ${name}`, [name]);
     await this.#cluster.launch({ ...this.#optionsOf(name), name }, this.#program);
   }
 
@@ -114,6 +115,7 @@ export class TrialNodes {
       case "leave": {
         const node = cluster.node(name);
         if (!cluster.nodes.includes(node)) return;
+        cluster.log.fault("leave", `leave ${name}`, [name]);
         // Do not wait, because a paused node leaves only after it resumes.
         this.#leaving.push(node.leave().then(() => node.stop(), ignore));
         return;

@@ -6,11 +6,12 @@
  *
  * @module
  */
+import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { VirtualCluster } from "../programs/index.ts";
-import type { CommonOptions, MakeNode, Program } from "../programs/index.ts";
+import type { CommonOptions, MakeNode, Program, VirtualClusterOptions } from "../programs/index.ts";
 import { parseCommand } from "../scenario/scenario-parser.ts";
 import { isCommand, ScenarioError } from "../scenario/scenario-text.ts";
 import type { ScenarioLine } from "../scenario/scenario-text.ts";
@@ -18,6 +19,8 @@ import { checkLiteral, optionNames } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
 import { parseTrialCommand } from "./trial-command.ts";
 import { TrialNodes } from "./trial-nodes.ts";
+import { catchingUncaught } from "./uncaught-errors.ts";
+import type { ClusterTimeline } from "../timeline/cluster-timeline.ts";
 
 /** A program or protocol to test, and the conditions that it must satisfy. */
 export interface Trial<Metadata = unknown, Tenants extends readonly Tenant[] = readonly Tenant[]> {
@@ -85,12 +88,23 @@ export interface TrialReport {
   readonly error?: unknown;
   /** The phase in which the error was thrown. */
   readonly phase: TrialPhase;
+  /**
+   * The node whose program, handler, timer or protocol threw the error, or that did not find the
+   * other nodes. It is `undefined` if the trial's own code, such as `check`, threw the error.
+   */
+  readonly node?: string | undefined;
   readonly virtualMs: number;
-  /** The log of faults and membership events. */
+  /** What happened in the trial. */
+  readonly timeline: ClusterTimeline;
+  /** The text of the `timeline` without what the option `trace` adds. */
   readonly story: string;
   /** A checksum of everything that the nodes received. */
   readonly fingerprint: string;
 }
+
+const RUN_OPTIONS = optionNames<Pick<VirtualClusterOptions, "trace">>({
+  trace: "true, false or an object",
+});
 
 /** The phase of a trial. `program` also covers a failure to form the initial cluster. */
 export type TrialPhase = "program" | "always" | "reunion" | "check";
@@ -101,24 +115,31 @@ const ALWAYS_MS = 100;
  * The time that the nodes get to find each other after the faults. It is enough for a stream to
  * recover from packet loss, and for several reconnection attempts.
  */
-const REUNION = "10m";
+const REUNION_MS = 600_000;
 /** The limit on the virtual time of a whole trial. It serves only to end a trial that hangs. */
 const WITHIN = "24h";
 
 /**
  * Runs a trial with a list of faults, such as the list in a `TrialError`.
+ * @param options `trace` adds all messages and events to the report's `timeline`
  * @throws ScenarioError for a command that cannot be parsed or executed
  */
 export async function runTrial<
   Metadata = unknown,
   const Tenants extends readonly Tenant[] = readonly Tenant[],
->(trial: Trial<Metadata, Tenants>, faults: string): Promise<TrialReport> {
+>(
+  trial: Trial<Metadata, Tenants>,
+  faults: string,
+  options: Pick<VirtualClusterOptions, "trace"> = {},
+): Promise<TrialReport> {
+  RUN_OPTIONS.resolve(options);
   checkLiteral(TRIAL_OPTIONS, trial as Trial);
   const { names, seed, lines } = readFaults(faults);
   const { network, makeNode, globals = false } = trial;
   const cluster = new VirtualCluster<Metadata, Tenants>({
     seed,
     globals,
+    ...options,
     ...(network !== undefined && { network }),
     ...(makeNode !== undefined && { makeNode }),
   });
@@ -131,41 +152,74 @@ export async function runTrial<
     phase = before;
     cluster.setTimeout(checkAlways, ALWAYS_MS);
   };
-  let failure: { readonly error: unknown } | undefined;
-  try {
-    await cluster.run(
+  let failure: Pick<TrialReport, "error" | "node" | "phase"> | undefined;
+  const fail = (error: unknown): void => {
+    failure ??= { error, node: cluster.log.failure(error), phase };
+  };
+  const run = (): Promise<void> =>
+    cluster.run(
       async () => {
         trial.begin?.(cluster, names);
         await nodes.form(names);
         checkAlways();
         for (const line of lines) {
           const usual = (): Promise<void> => nodes.obey(parseTrialCommand(line), line.number);
+          if (trial.obey !== undefined && !isBuiltIn(line)) {
+            cluster.log.fault("command", line.text);
+          }
           await (trial.obey === undefined ? usual() : trial.obey(line.text, cluster, usual));
         }
         cluster.calm();
         if (trial.revives !== false) await nodes.reviveAll();
         phase = "reunion";
-        await cluster.until(() => haveMet(cluster.nodes), { within: REUNION });
+        await reunite(cluster);
         phase = "check";
         await trial.check?.(cluster);
       },
       { within: WITHIN },
     );
-  } catch (error) {
-    failure = { error };
-  }
-  const { story, fingerprint } = cluster;
-  const report = { ...failure, phase, virtualMs: cluster.now(), story, fingerprint };
+  await catchingUncaught(
+    (error) => void (failure === undefined && cluster.failUncaught(error) && fail(error)),
+    () => run().catch(fail),
+  );
+  const { timeline, story, fingerprint } = cluster;
+  const report = { phase, ...failure, virtualMs: cluster.now(), timeline, story, fingerprint };
   if (globals) await cluster.close();
   if (failure?.error instanceof ScenarioError) throw failure.error;
   return report;
 }
 
-function haveMet(nodes: readonly HearsayNode[]): boolean {
-  return nodes.every((node) => {
-    const alive = node.members().filter(({ state }) => state === "alive");
-    return alive.length === nodes.length;
-  });
+/** @throws HearsayError `ERR_TIMEOUT`, which names a node that has not found the others */
+async function reunite(cluster: VirtualCluster): Promise<void> {
+  const stray = (): HearsayNode | undefined => {
+    const { nodes } = cluster;
+    return nodes.find((node) => aliveTo(node).length !== nodes.length);
+  };
+  const end = cluster.now() + REUNION_MS;
+  try {
+    await cluster.until(() => stray() === undefined, { within: REUNION_MS });
+  } catch (cause) {
+    const node = stray();
+    if (node === undefined || cluster.now() < end) throw cause;
+    const running = cluster.nodes.map(({ name }) => name).join(", ");
+    const message = `${node.name} sees ${aliveTo(node).join(", ")} alive, but ${running} are running`;
+    const error = new HearsayError("ERR_TIMEOUT", message, { cause });
+    cluster.log.failure(error, node.name);
+    throw error;
+  }
+}
+
+function aliveTo(node: HearsayNode): string[] {
+  return node.members().flatMap(({ name, state }) => (state === "alive" ? name : []));
+}
+
+function isBuiltIn(line: ScenarioLine): boolean {
+  try {
+    parseTrialCommand(line);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 interface Faults {

@@ -38,6 +38,16 @@ export interface UdpHost {
   receive(datagram: Datagram): void;
 }
 
+/** Learns what becomes of each datagram. */
+export interface DatagramTap {
+  /** The datagram that is being sent is on its way. */
+  carried(datagram: Datagram): void;
+  /** Without `datagram`, the datagram that is being sent is lost. */
+  lost(why: string, datagram?: Datagram): void;
+  /** A process begins to read a datagram, or has finished. */
+  reading(datagram: Datagram | undefined): void;
+}
+
 /** A datagram that is in flight or is waiting in a socket's buffer. */
 export class Datagram implements Due {
   readonly from: Address;
@@ -84,6 +94,8 @@ export class VirtualUdp {
   readonly #network: Network;
   readonly #hostAt: (address: Address) => UdpHost | undefined;
   readonly mode: WireMode;
+  /** Set only in a cluster that is traced. */
+  tap: DatagramTap | undefined;
   /** The datagrams that are held in each clogged link, in the order in which they were sent. */
   readonly #clogged = new Map<number, Stuck[]>();
 
@@ -142,8 +154,10 @@ export class VirtualUdp {
       }
       this.#duplicateAndReplay({ index, from: seenAs, to, size, content }, latency, target);
     }
-    if (latency === LOST || target === undefined) return;
+    if (target === undefined) return this.tap?.lost("no node has this address");
+    if (latency === LOST) return this.tap?.lost(this.#network.lossOf(index, target.index, size));
     const datagram = new Datagram(seenAs, target, size, content);
+    this.tap?.carried(datagram);
     if (latency === CLOGGED) this.#hold(index, target, datagram);
     else this.#timeline.after(latency, datagram);
   }
@@ -165,6 +179,7 @@ export class VirtualUdp {
       for (const { datagram, number } of stuck) {
         const latency = this.#network.again(index, target.index, number, OF_UNCLOGGED);
         if (latency !== LOST) this.#timeline.after(latency, datagram);
+        else this.tap?.lost(this.#network.lossOf(index, target.index, datagram.size), datagram);
       }
     }
   }
@@ -197,7 +212,10 @@ export class VirtualUdp {
   #hold(index: number, target: UdpHost, datagram: Datagram): void {
     const way = wayKey(index, target.index);
     const stuck = this.#clogged.get(way) ?? [];
-    if (stuck.length === CLOGGED_DATAGRAMS) return this.#network.overflow();
+    if (stuck.length === CLOGGED_DATAGRAMS) {
+      this.tap?.lost("a full queue", datagram);
+      return this.#network.overflow();
+    }
     stuck.push({ number: this.#network.datagrams, index, target, datagram });
     this.#clogged.set(way, stuck);
   }

@@ -16,6 +16,7 @@ import { addressOfIndex } from "../network/address-book.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import type { Fleet } from "../world/fleet.ts";
 import type { VirtualHost } from "../world/virtual-host.ts";
+import type { TimelineLog } from "../timeline/timeline-log.ts";
 import { runAs } from "./callers.ts";
 import { ProcessGlobals, runIn } from "./globals/virtual-globals.ts";
 import type { LatestNode } from "./latest-node.ts";
@@ -36,6 +37,9 @@ const STARTUP_MS = 100;
  */
 const MAX_DOUBLINGS = 20;
 
+/** Learns the faults of the disk, and which machine's callback has thrown an error. */
+type ProgramLog = Pick<TimelineLog, "fault" | "failure">;
+
 export class HostedProgram {
   readonly host: VirtualHost;
   readonly disk: VirtualDisk;
@@ -44,13 +48,17 @@ export class HostedProgram {
   /** Whether the latest process has created a gossip node. */
   runsGossip = false;
   readonly #fleet: Fleet;
+  readonly #log: ProgramLog | undefined;
   #globals: ProcessGlobals | undefined;
   #nextPort = FIRST_FREE_PORT;
 
   /** Adds the program's host to the fleet. */
-  constructor(name: string, fleet: Fleet) {
+  constructor(name: string, fleet: Fleet, log?: ProgramLog) {
+    this.#log = log;
     this.host = fleet.add(name);
-    this.disk = new VirtualDisk(fleet.timeline, this.host.rng.fork());
+    this.disk = new VirtualDisk(fleet.timeline, this.host.rng.fork(), (words) =>
+      log?.fault("disk", `disk ${name} ${words}`, [name]),
+    );
     this.#fleet = fleet;
   }
 
@@ -71,7 +79,14 @@ export class HostedProgram {
     this.runsGossip = false;
     const loop: EventLoop = this.host.boot({
       startsAt,
-      enter: (task) => runAs(loop, globals === undefined ? task : () => runIn(globals, task)),
+      enter: (task) => {
+        try {
+          runAs(loop, globals === undefined ? task : () => runIn(globals, task));
+        } catch (error) {
+          this.#log?.failure(error, this.host.name);
+          throw error;
+        }
+      },
     });
     const globals = virtual && new ProcessGlobals(loop, virtual.rng, virtual.nodes);
     this.#globals = globals;

@@ -12,7 +12,7 @@ import type { VirtualPlatform } from "./virtual-platform.ts";
 
 test("a write that is under way leaves the old file, and never settles", async () => {
   const timeline = new Timeline();
-  const disk = new VirtualDisk(timeline, new Sfc32(1));
+  const disk = new VirtualDisk(timeline, new Sfc32(1), () => {});
   const user = { isEnded: false, take: (task: () => void) => void (user.isEnded || task()) };
   const before = new Map([["data/m", Uint8Array.of(1)]]);
   disk.replace(before);

@@ -11,6 +11,7 @@
  * @module
  */
 import type { Arbiter, ArbiterRecord } from "../../../hearsay/src/core/kernel/index.ts";
+import { FaultyMachines, reportSettings } from "../timeline/fault-settings.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";
 import type { VirtualPlatform } from "./virtual-platform.ts";
 
@@ -28,7 +29,7 @@ export class VirtualArbiter {
    */
   delayMs = 1;
   /** The names of the nodes whose calls never arrive. */
-  readonly cutOff: Set<string> = new Set();
+  readonly cutOff: Set<string>;
   /** The number of calls that have arrived. */
   calls = 0;
   readonly #cluster: VirtualCluster;
@@ -36,6 +37,13 @@ export class VirtualArbiter {
   #versions = 0;
 
   constructor(cluster: VirtualCluster) {
+    const onFault = (words: string): void => cluster.log.fault("arbiter", `arbiter ${words}`);
+    reportSettings<VirtualArbiter>(
+      this,
+      ["isDown", "isReadOnly", "losesAnswers", "delayMs"],
+      onFault,
+    );
+    this.cutOff = new FaultyMachines("cutOff", onFault);
     this.#cluster = cluster;
   }
 

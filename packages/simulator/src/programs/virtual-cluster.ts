@@ -47,7 +47,13 @@ import { LatestNode } from "./latest-node.ts";
 import { seedOf, virtualPorts } from "./ports.ts";
 import { ProcessClock } from "./process-clock.ts";
 import { Runs } from "./runs.ts";
-import { ClusterTranscript } from "./cluster-transcript.ts";
+import { RunFingerprint } from "./run-fingerprint.ts";
+import { ClusterTimeline, traceLimitOf } from "../timeline/cluster-timeline.ts";
+import type { TimelineOptions } from "../timeline/cluster-timeline.ts";
+import type { FaultType } from "../timeline/fault-types.ts";
+import { NodeTracer } from "../timeline/node-tracer.ts";
+import { MEMBERSHIP, MEMBERSHIP_EVENTS, TimelineLog } from "../timeline/timeline-log.ts";
+import { Tracer } from "../timeline/tracer.ts";
 import { msOf, signedMsOf } from "./times.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualRegistry } from "./virtual-registry.ts";
@@ -78,6 +84,12 @@ export interface VirtualClusterOptions {
    * @default false
    */
   readonly globals?: boolean;
+  /**
+   * Whether the `timeline` also has all messages and the events of all protocols. A trace makes a
+   * run slower, but never changes it.
+   * @default false
+   */
+  readonly trace?: boolean | TimelineOptions;
 }
 
 export const VIRTUAL_CLUSTER_OPTIONS: OptionNames<VirtualClusterOptions> =
@@ -87,6 +99,7 @@ export const VIRTUAL_CLUSTER_OPTIONS: OptionNames<VirtualClusterOptions> =
     wallMs: "milliseconds since 1970",
     makeNode: "a function",
     globals: "true or false",
+    trace: "true, false or an object",
   });
 
 /**
@@ -160,7 +173,9 @@ export class VirtualCluster<
   readonly #hosted = new Map<string, HostedProgram>();
   readonly #launches = new Map<string, Launch>();
   readonly #watchers = new Map<string, ProcessWatcher>();
-  readonly #transcript: ClusterTranscript;
+  readonly #fingerprint = new RunFingerprint();
+  readonly #log: TimelineLog;
+  readonly #tracer: Tracer | undefined;
   /** The test's own clock and timers, which faults do not affect. */
   readonly #test: VirtualPlatform;
   readonly #testLoop: EventLoop;
@@ -183,20 +198,28 @@ export class VirtualCluster<
     if (typeof globals !== "boolean") throw optionError("globals", "true or false", globals);
     this.#makeNode = makeNode;
     this.#rng = rngOfSeed(seed);
-    const fleet = new Fleet({
+    const fleet: Fleet = new Fleet({
       rng: this.#rng.fork(),
       network,
       originMs: wallMs,
       ran: () => this.#runs.ran(),
-      received: ({ index }, content) => this.#transcript.received(index, content),
+      received: ({ index }, content) =>
+        this.#fingerprint.received(index, content, fleet.timeline.now),
+      onLinkFault: (type, words, nodes) => this.#log.fault(type, words, nodes),
       unknownName,
     });
     this.#fleet = fleet;
     this.#registry = new VirtualRegistry(fleet);
     this.#runs = new Runs(fleet.timeline);
-    this.#transcript = new ClusterTranscript(fleet.timeline, () => fleet.hosts);
+    this.#log = new TimelineLog(
+      { clock: fleet.timeline, names: () => fleet.names, nameAt: (at) => fleet.nameAt(at) },
+      traceLimitOf(options.trace),
+    );
+    this.#tracer = this.#log.isTraced ? new Tracer(this.#log, fleet) : undefined;
     this.#testLoop = new EventLoop(fleet, new HostClock());
-    this.#test = new VirtualPlatform(this.#testLoop, this.#rng.fork());
+    this.#test = new VirtualPlatform(this.#testLoop, this.#rng.fork(), (text) =>
+      this.#log.note(undefined, text),
+    );
     this.#restoreGlobals = globals ? installGlobals() : undefined;
   }
 
@@ -240,12 +263,22 @@ export class VirtualCluster<
     options: NodeOptions<M, T>,
     program?: Program<M, T>,
   ): Promise<HearsayNode<M, T>> {
-    const node = this.createNode(options);
+    let node: HearsayNode<M, T>;
+    try {
+      node = this.createNode(options);
+    } catch (error) {
+      this.#log.blame(error, options?.name);
+      throw error;
+    }
     const hosted = this.#hostedOf(node);
     this.#launches.set(hosted.host.name, { options, program } as Launch);
-    await this.run(() => node.start());
+    await this.run(() => {
+      const started = node.start();
+      started.catch((error: unknown) => this.#log.blame(error, hosted.host.name));
+      return started;
+    });
     if (program !== undefined) {
-      const platform = new VirtualPlatform(hosted.host.loop, this.#rng.fork());
+      const platform = this.#platformOf(hosted, this.#rng.fork());
       this.#execute(hosted, () => program(node, platform));
     }
     return node;
@@ -399,7 +432,8 @@ export class VirtualCluster<
    */
   async kill(target: NodeOrName): Promise<void> {
     const hosted = this.#hostedOf(target);
-    this.#transcript.log("test", `kill ${hosted.host.name}`);
+    this.#fault("kill", hosted.host.name);
+    this.#tracer?.killed(hosted.host.name);
     this.#watchers.get(hosted.host.name)?.killed();
     hosted.kill();
   }
@@ -413,7 +447,7 @@ export class VirtualCluster<
     const { host } = this.#hostedOf(target);
     const afterMs = refusedFor === undefined ? undefined : msOf(refusedFor, "refusedFor");
     const killed = this.kill(target);
-    this.#transcript.log("test", `vanish ${host.name}`);
+    this.#fault("vanish", host.name);
     host.vanish(afterMs);
     return killed;
   }
@@ -425,7 +459,7 @@ export class VirtualCluster<
   restartProxy(target: NodeOrName, time: number | string): void {
     const { host } = this.#hostedOf(target);
     host.restartProxy(msOf(time));
-    this.#transcript.log("test", `restart the proxy of ${host.name} for ${time}`);
+    this.#fault("restartProxy", host.name, `for ${time}`);
   }
 
   /**
@@ -443,7 +477,7 @@ export class VirtualCluster<
     if (hosted.runsGossip) throw runsGossip(name);
     const launch = this.#launches.get(name) as Launch;
     if (alive) await this.kill(name);
-    this.#transcript.log("test", `restart ${name}`);
+    this.#fault("restart", name);
     this.#watchers.get(name)?.restarting();
     if ("options" in launch) return this.launch(launch.options, launch.program);
     this.spawn(name, launch.main);
@@ -456,14 +490,18 @@ export class VirtualCluster<
     const host = this.#hostedOf(target).host;
     const { loop } = host;
     host.pause(options);
-    this.#transcript.log("test", `pause ${host.name}`);
-    if (time !== undefined) this.setTimeout(() => loop.resume(), time);
+    this.#fault("pause", host.name);
+    if (time === undefined) return;
+    this.setTimeout(() => {
+      if (loop.isPaused) this.#fault("resume", host.name);
+      loop.resume();
+    }, time);
   }
 
   /** Resumes a paused process, as SIGCONT does. */
   resume(target: NodeOrName): void {
     const host = this.#hostedOf(target).host;
-    this.#transcript.log("test", `resume ${host.name}`);
+    this.#fault("resume", host.name);
     host.resume();
   }
 
@@ -473,6 +511,7 @@ export class VirtualCluster<
    */
   slow(target: NodeOrName, time: number | string): void {
     this.#hostedOf(target).host.loop.slow(msOf(time));
+    this.#fault("slow", this.#nameOf(target), time);
   }
 
   /**
@@ -482,14 +521,14 @@ export class VirtualCluster<
   stall(target: NodeOrName, time: number | string, every?: number | string): void {
     const { host } = this.#hostedOf(target);
     host.stall(msOf(time), every === undefined ? undefined : msOf(every, "every"));
-    this.#transcript.log("test", `stall ${host.name} for ${time}`);
+    this.#fault("stall", host.name, `for ${time}`);
   }
 
   /** Moves a node's wall clock forward or back, for example by `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
     const { name, clock } = this.#hostedOf(target).host;
-    this.#transcript.log("test", `clock ${name} ${time}`);
     clock.jump(signedMsOf(time));
+    this.#fault("stepClock", name, time);
   }
 
   /**
@@ -498,6 +537,7 @@ export class VirtualCluster<
    */
   drift(target: NodeOrName, share: number): void {
     this.#hostedOf(target).host.drift(share);
+    this.#fault("drift", this.#nameOf(target), share);
   }
 
   /** Returns the virtual disk of a node's machine, on which you can inject faults. */
@@ -511,7 +551,6 @@ export class VirtualCluster<
    */
   partition(...groups: readonly (readonly NodeOrName[])[]): void {
     const names = groups.map((group) => group.map((target) => this.#nameOf(target)));
-    this.#transcript.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
     this.links.partition(names);
   }
 
@@ -519,12 +558,10 @@ export class VirtualCluster<
   flap(target: NodeOrName, time: number | string, every: number | string): void {
     const name = this.#nameOf(target);
     this.links.flap(around(name), msOf(time), msOf(every, "every"));
-    this.#transcript.log("test", `flap ${name} for ${time} every ${every}`);
   }
 
   /** Heals partitions and restores cut links. TCP streams then deliver their buffered data. */
   repair(): void {
-    this.#transcript.log("test", "repair");
     this.links.repair();
   }
 
@@ -533,7 +570,6 @@ export class VirtualCluster<
    * stay down.
    */
   calm(): void {
-    this.#transcript.log("test", "calm");
     this.#fleet.calm();
     for (const { disk } of this.#hosted.values()) disk.mend();
   }
@@ -546,9 +582,30 @@ export class VirtualCluster<
     return this.#fleet.links;
   }
 
-  /** The log of faults and membership events, one per line. Print it when a test fails. */
+  /**
+   * The faults, notes, membership events and failures so far, and with the option `trace` all
+   * messages and events. Filter it and print it when a test fails.
+   */
+  get timeline(): ClusterTimeline {
+    return new ClusterTimeline(this.#log);
+  }
+
+  /** The text of the `timeline` without what the option `trace` adds. */
   get story(): string {
-    return this.#transcript.text;
+    return String(
+      this.timeline.filter(
+        { kind: ["fault", "note", "failure"] },
+        { kind: "event", protocol: MEMBERSHIP, type: MEMBERSHIP_EVENTS },
+      ),
+    );
+  }
+
+  /**
+   * Adds a note of the test to the `timeline`. A program uses `platform.note`.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  note(text: string): void {
+    this.#test.note(text);
   }
 
   /**
@@ -556,7 +613,24 @@ export class VirtualCluster<
    * have the same fingerprint.
    */
   get fingerprint(): string {
-    return this.#transcript.fingerprint;
+    return this.#fingerprint.text;
+  }
+
+  /** @internal The entries of the `timeline`, to which a trial adds its own faults and failures. */
+  get log(): TimelineLog {
+    return this.#log;
+  }
+
+  /**
+   * @internal Fails the run with an error that the calling code has not caught. Returns false if
+   * that code belongs to a killed process.
+   */
+  failUncaught(error: unknown): boolean {
+    const process = caller();
+    if (process?.isEnded === true) return false;
+    const host = this.#fleet.hosts.find(({ loop }) => loop === process);
+    this.#fail(error, host?.name);
+    return true;
   }
 
   /** @internal Makes each node with this `database` use the client of its machine. */
@@ -575,6 +649,20 @@ export class VirtualCluster<
    */
   loopOf(machine: string | undefined): EventLoop {
     return machine === undefined ? this.#testLoop : this.#hostedOf(machine).host.loop;
+  }
+
+  #fail(error: unknown, machine: string | undefined, reason?: string): void {
+    this.#log.failure(error, machine, reason);
+    this.#runs.fail(error);
+  }
+
+  #fault(type: FaultType, machine: string, setting?: number | string): void {
+    const words = setting === undefined ? `${type} ${machine}` : `${type} ${machine} ${setting}`;
+    this.#log.fault(type, words, [machine]);
+  }
+
+  #platformOf({ host: { loop, name } }: HostedProgram, rng: Rng): VirtualPlatform {
+    return new VirtualPlatform(loop, rng, (text) => this.#log.note(name, text));
   }
 
   #nameOf(target: NodeOrName): string {
@@ -603,7 +691,7 @@ export class VirtualCluster<
     if (this.#closing !== undefined) {
       throw new HearsayError("ERR_STATE", "the virtual cluster is closed: create a new one");
     }
-    const hosted = this.#hosted.get(name) ?? new HostedProgram(name, this.#fleet);
+    const hosted = this.#hosted.get(name) ?? new HostedProgram(name, this.#fleet, this.#log);
     this.#hosted.set(name, hosted);
     if (hosted.host.alive) throw stillRunning(name);
     this.#launches.set(name, launch);
@@ -663,12 +751,13 @@ export class VirtualCluster<
   }
 
   #portsOf(hosted: HostedProgram, onClosed: () => void): Ports {
-    const { loop } = hosted.host;
+    const { loop, name } = hosted.host;
     return {
       ...virtualPorts(hosted, loop, this.#rng.fork(), ++this.#nodesMade, this.#fleet, onClosed),
       clock: new ProcessClock(loop, (task) => this.#afterPromises(task)),
       // An exception from a handler fails the test, unless the application listens for such errors.
-      unheard: ({ cause }) => this.#runs.fail(cause),
+      unheard: ({ cause, message }) => this.#fail(cause, name, message),
+      observer: this.#tracer && new NodeTracer(this.#tracer, name),
     };
   }
 
@@ -684,14 +773,14 @@ export class VirtualCluster<
     const ports: Ports = this.#portsOf(hosted, () => latest.release());
     const node = this.#construct(hosted, options, resolved, ports);
     // Adapters use no random numbers, so sharing the generator does not change a run.
-    Object.defineProperty(node, PLATFORM, { value: new VirtualPlatform(host.loop, ports.rng) });
+    Object.defineProperty(node, PLATFORM, { value: this.#platformOf(hosted, ports.rng) });
     const latest = new LatestNode(
       node,
       () => new HearsayNode(this.#resolve(options, host.name), ports),
     );
     hosted.latest = latest;
     this.#machines.set(node, host.name);
-    this.#transcript.follow(node);
+    this.#log.follow(node, host.name);
     return node;
   }
 
@@ -722,7 +811,7 @@ export class VirtualCluster<
     hosted
       .enter(async () => code())
       .catch((error: unknown) => {
-        if (!loop.isEnded) this.#runs.fail(error);
+        if (!loop.isEnded) this.#fail(error, hosted.host.name);
       });
   }
 

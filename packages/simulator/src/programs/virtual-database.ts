@@ -25,6 +25,7 @@ import type {
   DatabaseChanges,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { EventLoop } from "../world/event-loop.ts";
+import { FaultyMachines, reportSettings } from "../timeline/fault-settings.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";
 import { VirtualTables } from "./virtual-tables.ts";
 
@@ -71,9 +72,9 @@ export class VirtualDatabase implements Database {
   /** Whether calls hang. They run when the pause ends, even if their callers have given up. */
   isPaused = false;
   /** The machines whose calls fail without an effect. */
-  readonly refused: Set<string> = new Set();
+  readonly refused: Set<string> = new FaultyMachines("refused", (words) => this.#fault(words));
   /** The machines whose calls never arrive, and therefore hang. */
-  readonly cutOff: Set<string> = new Set();
+  readonly cutOff: Set<string> = new FaultyMachines("cutOff", (words) => this.#fault(words));
   /** Whether writes, swaps and tick claims commit but are reported to the caller as failed. */
   losesAnswers = false;
   /** The one-way delay of a call and of its reply, in milliseconds. */
@@ -109,6 +110,8 @@ export class VirtualDatabase implements Database {
   #versions = 0;
 
   constructor(cluster: VirtualCluster) {
+    const settings = ["isDown", "isPaused", "losesAnswers", "delayMs", "commitDelayMs"] as const;
+    reportSettings<VirtualDatabase>(this, settings, (words) => this.#fault(words));
     refuseOptions(arguments[1]);
     this.#cluster = cluster;
     cluster.adopt(this, (machine) => this.client(machine));
@@ -156,6 +159,7 @@ export class VirtualDatabase implements Database {
    * @throws HearsayError `ERR_OPTION`
    */
   restore(backup: DatabaseBackup): void {
+    this.#fault("restore");
     const tables = this.#backups.get(backup);
     if (tables === undefined) throw optionError("backup", "a backup of this database", backup);
     this.#tables = copyTables(tables);
@@ -299,6 +303,10 @@ export class VirtualDatabase implements Database {
       hasMore,
       isRestored,
     };
+  }
+
+  #fault(words: string): void {
+    this.#cluster.log.fault("database", `database ${words}`);
   }
 
   #whenRunning(afterMs: number, task: () => void): void {

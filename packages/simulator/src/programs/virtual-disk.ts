@@ -15,6 +15,7 @@
  */
 import type { Rng, SnapshotStore } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Timeline } from "../time/timeline.ts";
+import { reportSettings } from "../timeline/fault-settings.ts";
 
 /** The process that reads and writes. */
 interface DiskUser {
@@ -40,8 +41,11 @@ export class VirtualDisk {
   readonly #open = new Map<() => void, DiskUser>();
   readonly #timeline: Timeline;
   readonly #rng: Rng;
+  readonly #onFault: (words: string) => void;
 
-  constructor(timeline: Timeline, rng: Rng) {
+  constructor(timeline: Timeline, rng: Rng, onFault: (words: string) => void) {
+    this.#onFault = onFault;
+    reportSettings<VirtualDisk>(this, ["isFull", "isDenied", "delayMs"], onFault);
     this.#timeline = timeline;
     this.#rng = rng;
   }
@@ -53,6 +57,7 @@ export class VirtualDisk {
 
   /** Flips one bit of a file. @param path @default every file */
   damage(path?: string): void {
+    this.#onFault(`damage ${path ?? "all files"}`);
     for (const file of path === undefined ? this.files : [path]) {
       const bytes = this.#files.get(file)?.slice();
       if (bytes === undefined || bytes.length === 0) continue;
@@ -66,6 +71,7 @@ export class VirtualDisk {
    * Restores the content that a file had before its last write. @param path @default every file
    */
   undo(path?: string): void {
+    this.#onFault(`undo ${path ?? "all files"}`);
     for (const file of path === undefined ? this.files : [path]) {
       if (!this.#former.has(file)) continue;
       const bytes = this.#former.get(file);
@@ -85,6 +91,7 @@ export class VirtualDisk {
    * @param files @default no files, as on a new disk
    */
   replace(files: ReadonlyMap<string, Uint8Array> = new Map()): void {
+    this.#onFault("replace");
     this.#files.clear();
     this.#former.clear();
     for (const [path, bytes] of files) this.#files.set(path, bytes);

@@ -2,7 +2,7 @@
  * The platform of a program in virtual time: clocks, timers and random numbers.
  * @module
  */
-import { later } from "../../../hearsay/src/core/kernel/index.ts";
+import { later, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import { msOf } from "./times.ts";
@@ -11,10 +11,12 @@ import { msOf } from "./times.ts";
 export class VirtualPlatform {
   readonly #loop: EventLoop;
   readonly #rng: Rng;
+  readonly #onNote: (text: string) => void;
 
-  constructor(loop: EventLoop, rng: Rng) {
+  constructor(loop: EventLoop, rng: Rng, onNote: (text: string) => void) {
     this.#loop = loop;
     this.#rng = rng;
+    this.#onNote = onNote;
   }
 
   /** The monotonic milliseconds since the process started, like `performance.now()`. */
@@ -43,6 +45,15 @@ export class VirtualPlatform {
   setTimeout(callback: () => void, time: number | string): () => void {
     if (this.#loop.isEnded) return () => {};
     return this.#loop.wake(later(this.#loop.now(), Math.max(1, msOf(time))), callback);
+  }
+
+  /**
+   * Adds a note of this node to the cluster's timeline.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  note(text: string): void {
+    if (typeof text !== "string") throw optionError("text", "a string", text);
+    if (!this.#loop.isEnded) this.#onNote(text);
   }
 
   /** Resolves after the given time. Never resolves if the process exits first. */

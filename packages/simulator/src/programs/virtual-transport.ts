@@ -104,9 +104,12 @@ export class VirtualTransport implements Transport, Guest {
     this.#around.onClosed?.();
   }
 
-  onDatagram({ from, content }: Datagram): void {
-    const bytes = content as Uint8Array;
-    this.#listener?.datagram(from, bytes);
+  onDatagram(datagram: Datagram): void {
+    const bytes = datagram.content as Uint8Array;
+    const { tap } = this.#around.udp;
+    tap?.reading(datagram);
+    this.#listener?.datagram(datagram.from, bytes);
+    tap?.reading(undefined);
     // The bytes are valid only during the call. Overwriting them exposes a handler that keeps them.
     poison(bytes);
   }

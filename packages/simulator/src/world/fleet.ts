@@ -21,6 +21,7 @@ import { NodeCounters } from "./node-counts.ts";
 import { VirtualHost } from "./virtual-host.ts";
 import type { HostSurroundings } from "./virtual-host.ts";
 import { WorldLinks } from "./world-links.ts";
+import type { LinkSurroundings } from "./world-links.ts";
 
 export interface FleetOptions {
   readonly rng: Rng;
@@ -34,6 +35,7 @@ export interface FleetOptions {
   readonly originMs?: number | undefined;
   readonly ran?: HostSurroundings["ran"];
   readonly received?: HostSurroundings["received"];
+  readonly onLinkFault?: LinkSurroundings["onFault"];
   /** Creates the error for an unknown host name. */
   readonly unknownName?: (name: string) => HearsayError;
 }
@@ -79,6 +81,7 @@ export class Fleet implements HostSurroundings {
       silence: (ways) => {
         for (const host of this.hosts) this.tcp.silence(host, ways);
       },
+      onFault: options.onLinkFault,
       endSilence: () => this.tcp.endSilence(),
       freed: () => {
         this.tcp.flush();
@@ -119,6 +122,17 @@ export class Fleet implements HostSurroundings {
 
   at(address: Address): VirtualHost | undefined {
     return this.#addresses.at(address);
+  }
+
+  /**
+   * Returns the name of the host at an address, or else the address. A stream comes from an
+   * ephemeral port, so the IP address alone also matches.
+   */
+  nameAt(address: Address): string {
+    const known = this.at(address);
+    if (known !== undefined) return known.name;
+    const ip = addressHost(address);
+    return this.#byName.values().find((host) => addressHost(host.address) === ip)?.name ?? address;
   }
 
   /** Adds a host, which is initially down. */

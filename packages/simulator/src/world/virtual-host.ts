@@ -15,7 +15,7 @@ import { NEVER, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Instant, Rng, StreamId } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Socket, TcpHost } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
-import type { Datagram, UdpHost } from "../network/udp.ts";
+import type { Datagram, UdpHost, VirtualUdp } from "../network/udp.ts";
 import { checkCycle } from "../time/cycle.ts";
 import type { Due } from "../time/timeline.ts";
 import { EventLoop } from "./event-loop.ts";
@@ -44,6 +44,7 @@ export interface Guest {
 /** The services that a host needs from its fleet. */
 export interface HostSurroundings extends LoopSurroundings {
   readonly tcp: VirtualTcp;
+  readonly udp: Pick<VirtualUdp, "tap">;
   /** Called when an input arrives for a guest, before the input is queued in the event loop. */
   readonly received: ((host: VirtualHost, content: Uint8Array | string) => void) | undefined;
 }
@@ -193,11 +194,14 @@ export class VirtualHost implements UdpHost, TcpHost {
 
   receive(datagram: Datagram): void {
     const guest = this.#guest;
-    if (guest === undefined) return;
+    const { tap } = this.#around.udp;
+    if (guest === undefined) return tap?.lost(`${this.name} is down`, datagram);
     this.#around.received?.(this, datagram.content as Uint8Array);
-    if (guest.tcpOnly === true) return;
+    if (guest.tcpOnly === true) return tap?.lost(`${this.name} has no UDP socket`, datagram);
     const hasCapacity = this.#loop.takeDatagram(datagram.size, () => guest.onDatagram(datagram));
-    if (!hasCapacity) guest.onOverflow?.();
+    if (hasCapacity) return;
+    tap?.lost(`the receive buffer of ${this.name} is full`, datagram);
+    guest.onOverflow?.();
   }
 
   receiveStream(socket: Socket, input: StreamInput): void {

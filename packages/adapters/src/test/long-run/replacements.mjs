@@ -15,7 +15,7 @@ const [perHour, ...hours] = process.argv.slice(2).map(Number);
 
 /** The simulator keeps a host for every process that has ever run. */
 const SIMULATOR =
-  /^(Virtual|EventLoop|Host(ed|Turns)|Socket$|Network$|ClusterTranscript|global|system \/ NativeContext)/u;
+  /^(Virtual|EventLoop|Host(ed|Turns)|Socket$|Network$|TimelineLog|global|system \/ NativeContext)/u;
 /** Longer intervals save CPU time, and change nothing that a node remembers. */
 const intervalMs = MINUTE_MS / 3;
 const options = {

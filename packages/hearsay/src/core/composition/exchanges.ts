@@ -41,6 +41,7 @@ export class Exchanges implements StreamOwner {
   dial(tenant: number, id: ExchangeId, to: Address): void {
     const { wire } = this.#tenants[tenant] as Tenant;
     const raw = wire.streams !== undefined;
+    this.#call.observer?.dialed(tenant, id, to);
     const stream = this.#streams.dial(this, to, raw);
     this.#remember(stream, { tenant, id });
     if (raw || wire.channel === undefined) return;
@@ -59,12 +60,16 @@ export class Exchanges implements StreamOwner {
 
   write(tenant: number, id: ExchangeId, bytes: Uint8Array): void {
     const stream = this.byExchange[tenant]?.get(id);
-    if (stream !== undefined) this.#streams.write(stream, bytes);
+    if (stream === undefined) return;
+    this.#call.observer?.wrote(tenant, id, bytes);
+    this.#streams.write(stream, bytes);
   }
 
   writePart(tenant: number, id: ExchangeId, part: StreamPart): void {
     const stream = this.byExchange[tenant]?.get(id);
-    if (stream !== undefined) this.#streams.writePart(stream, part);
+    if (stream === undefined) return;
+    this.#call.observer?.wrote(tenant, id, part);
+    this.#streams.writePart(stream, part);
   }
 
   finish(tenant: number, id: ExchangeId): void {
@@ -81,7 +86,7 @@ export class Exchanges implements StreamOwner {
     const stream = this.byExchange[tenant]?.get(id);
     if (stream === undefined) return;
     this.#streams.abort(stream);
-    this.#forget(stream);
+    this.#forget(stream, true);
   }
 
   opened(stream: StreamId): void {
@@ -124,9 +129,10 @@ export class Exchanges implements StreamOwner {
     (this.byExchange[exchange.tenant] ??= new Map()).set(exchange.id, stream);
   }
 
-  #forget(stream: StreamId): void {
+  #forget(stream: StreamId, isAborted = false): void {
     const exchange = this.byStream.get(stream);
     if (exchange === undefined) return;
+    this.#call.observer?.closed(exchange.tenant, exchange.id, isAborted);
     this.byStream.delete(stream);
     this.byExchange[exchange.tenant]?.delete(exchange.id);
   }

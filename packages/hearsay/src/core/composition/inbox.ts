@@ -104,6 +104,7 @@ export class Inbox {
    * @returns how the receiving tenant uses sessions
    */
   posted(peer: PeerId, bytes: Uint8Array): SessionUse | undefined {
+    this.#call.observer?.received(this.#peers.addressOf(peer), bytes, 0, bytes.length);
     let tenant: number;
     let message: Message;
     try {
@@ -125,6 +126,7 @@ export class Inbox {
 
   /** Decodes one message of a datagram, or counts it as dropped. */
   #readMessage(bytes: Uint8Array, start: number, end: number): void {
+    this.#call.observer?.received(this.#from, bytes, start, end);
     let tenant: number;
     let message: Message;
     try {
@@ -172,6 +174,7 @@ export class Inbox {
    * watch processes may send such messages.
    */
   #readLinked(peer: PeerId, bytes: Uint8Array): void {
+    this.#call.observer?.received(this.#peers.addressOf(peer), bytes, 0, bytes.length);
     const claim = this.#registry.claim(bytes, 0, bytes.length);
     const { tenant, type } = claim;
     const wire = this.#tenants[tenant]?.wire;

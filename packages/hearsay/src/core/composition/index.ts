@@ -9,6 +9,7 @@ export * from "./host.ts";
 export { PeerTable } from "./peer-table.ts";
 export type { SavedPeers } from "./peer-table.ts";
 export * from "./node-machine.ts";
+export type { NodeObserver, ObservedInput } from "./observer.ts";
 export { Outgoing, Packet } from "./packet.ts";
 export * from "./recording.ts";
 export type { BrokenLink, LinkBrokenEvent } from "./sessions/routes.ts";

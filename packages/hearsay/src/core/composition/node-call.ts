@@ -13,6 +13,7 @@ import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../
 import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
+import type { NodeObserver } from "./observer.ts";
 import type { Drops } from "./stats.ts";
 
 /**
@@ -39,6 +40,8 @@ export class NodeCall {
   now: Instant = NEVER;
   rng!: Rng;
   host!: NodeEffects;
+  /** Set only in a simulation that is traced. @internal */
+  observer: NodeObserver | undefined;
   /**
    * The earliest deadline of all tenants. It is cached, because every input reads it and few inputs
    * change it.
@@ -176,7 +179,8 @@ export class NodeCall {
   }
 
   /** Counts a dropped message or a rejected operation under `reason`. */
-  drop(reason: string): void {
+  drop(reason: string, tenant?: number): void {
+    this.observer?.dropped(reason, tenant);
     this.#drops.add(reason);
   }
 
@@ -184,6 +188,7 @@ export class NodeCall {
     const effects = this.effects[tenant] as DirectoryEffects & UpperEffects;
     const machine = this.#tenants[tenant] as Tenant;
     const { now, rng } = this;
+    this.observer?.input(tenant, input);
     try {
       if (input.type === "session") machine.handleSession?.(input.update, now, rng, effects);
       else if (input.type === "directory")

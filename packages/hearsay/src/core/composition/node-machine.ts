@@ -36,6 +36,7 @@ import { Inbox } from "./inbox.ts";
 import { Links } from "./links.ts";
 import type { LinkInput } from "./links.ts";
 import { NodeCall } from "./node-call.ts";
+import type { NodeObserver } from "./observer.ts";
 import { Outbox } from "./outbox.ts";
 import type { PeerTable } from "./peer-table.ts";
 import { SESSIONS } from "./sessions/link-pool.ts";
@@ -178,6 +179,12 @@ export class NodeMachine {
     const shared = earlier(this.streams.deadline, this.fallback.deadline);
     const linked = earlier(this.links.watchdog.deadline, this.sessions.deadline);
     return earlier(earlier(shared, linked), this.#call.deadline);
+  }
+
+  /** Reports all messages and events to `observer`. Call it before `start`. @internal */
+  observe(observer: NodeObserver): void {
+    this.#call.observer = observer;
+    observer.started(this.#tenants, this.#peers);
   }
 
   /** Returns the node's counters, accumulated since it started. */

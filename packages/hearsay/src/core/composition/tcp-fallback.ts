@@ -136,6 +136,7 @@ export class TcpFallback {
       this.monitor?.isBlocked === true && peer === NO_PEER && linkPeer !== this.#requester;
     if (isTest && !this.#streamsOnly) this.#call.host.datagram(to, peer, packet, checksum);
     this.bytesSent += packet.size;
+    this.#call.observer?.packet(to, packet, "link");
     if (linkPeer === NO_PEER) this.#call.drop("noDatagrams");
     else this.#sendOnLink(linkPeer, packet, isProbe && linkPeer !== this.#requester);
   }

@@ -9,6 +9,7 @@
  * @module
  */
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";
+import type { SavedNode } from "../composition/index.ts";
 import { checkOptions, Sfc32 } from "../kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../kernel/index.ts";
 import { Answers } from "./answers.ts";
@@ -94,7 +95,9 @@ export class Replayer {
     if (state === undefined) throw new RecordingError(line, "the state of a node", "none");
     const rng = new Sfc32(0);
     this.node = make(recording.head.config, this.#answers);
-    const shape = shapeOf(this.node.machine.save());
+    const saved = this.node.machine.save();
+    checkProtocols(state.node, saved, line);
+    const shape = shapeOf(saved);
     if (state.shape !== shape) {
       const expected = `a state in the shape ${shape}, which this build of the program saves`;
       throw new RecordingError(line, expected, `one in ${state.shape}, of another build`);
@@ -164,6 +167,28 @@ export class Replayer {
       this.#events.push(event);
     },
   };
+}
+
+/** @throws RecordingError if the replayed node has other protocols than the recorded node */
+function checkProtocols(recorded: SavedNode, replayed: SavedNode, line: number): void {
+  // A damaged state has another shape, which is reported next.
+  if (!(recorded?.tenants instanceof Map)) return;
+  const [had, has] = [[...recorded.tenants.keys()], [...replayed.tenants.keys()]];
+  if (had.length === has.length && had.every((name, i) => name === has[i])) return;
+  const lacking = had.filter((name) => !has.includes(name));
+  const extra = has.filter((name) => !had.includes(name));
+  const expected =
+    lacking.length > 0
+      ? `the recorded protocol ${quoted(lacking)}`
+      : "only the recorded protocols, in their order";
+  const received = extra.length > 0 ? quoted(extra) : lacking.length > 0 ? "none" : "another order";
+  const remedy =
+    "Pass the recorded node's option tenants, as in replayNode(recording, tenants) or hearsay replay FILE --tenants MODULE";
+  throw new RecordingError(line, expected, `${received}. ${remedy}`);
+}
+
+function quoted(names: readonly string[]): string {
+  return names.map((name) => JSON.stringify(name)).join(" and ");
 }
 
 function keepsBytes(output: RecordedOutput): boolean {

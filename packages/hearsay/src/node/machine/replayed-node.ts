@@ -2,6 +2,7 @@
  * Replays the recording of a node. See `core/recording/replayer.ts`.
  * @module
  */
+import { optionError } from "../../core/kernel/index.ts";
 import type { Saved, Tenant } from "../../core/kernel/index.ts";
 import type { Membership } from "../../gossip/swim/index.ts";
 import { RecordingError, Replayer } from "../../core/recording/index.ts";
@@ -25,13 +26,17 @@ export interface ReplayedHearsayNode {
  * node.
  * @param tenants the recorded node's option `tenants`
  * @param metadataCodec the recorded node's option `metadataCodec`, if its tenants read metadata
- * @throws RecordingError `ERR_RECORDING` if the recording is not of such a node
+ * @throws RecordingError `ERR_RECORDING` if the recording is not of such a node, or if `tenants`
+ *   lacks one of its protocols
  */
 export function replayNode<Metadata = unknown>(
   recording: Recording,
   tenants: (context: TenantContext<Metadata>) => readonly Tenant[] = () => [],
   metadataCodec: MetadataCodec<Metadata> = jsonCodec(),
 ): ReplayedHearsayNode {
+  if (typeof tenants !== "function") {
+    throw optionError("tenants", "a function that returns an array of protocols", tenants);
+  }
   const { kind, config } = recording.head;
   if (kind !== "node") throw new RecordingError(1, 'a recording of a "node"', `a "${kind}"`);
   const blueprint = blueprintIn(config);

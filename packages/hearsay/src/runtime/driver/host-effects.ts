@@ -5,7 +5,7 @@
  */
 import { NO_BYTES, StreamEnvelope } from "../../core/codec/index.ts";
 import type { Envelope, HandshakeUse, WrappedStream } from "../../core/codec/index.ts";
-import type { NodeEffects, NodeInput, Packet } from "../../core/composition/index.ts";
+import type { NodeEffects, NodeInput, NodeObserver, Packet } from "../../core/composition/index.ts";
 import type {
   Address,
   NodeEvent,
@@ -74,6 +74,8 @@ export interface HostIo {
 export class HostEffects implements NodeEffects {
   /** Tests the paths of stalled connections. @internal */
   paths: { suspect(address: Address, name?: string): void } | undefined;
+  /** @internal */
+  observer: NodeObserver | undefined;
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #envelope: Envelope;
@@ -111,6 +113,7 @@ export class HostEffects implements NodeEffects {
     spareBuffer = NO_BYTES;
     if (buffer.length < needed) buffer = new Uint8Array(Math.max(needed, FIRST_BUFFER_BYTES));
     const end = packet.encodeInto(buffer, start);
+    this.observer?.packet(to, packet, "datagram");
     this.#transport.send(to, this.#envelope.seal(buffer, start, end, checksum));
     spareBuffer = buffer;
   }
@@ -127,6 +130,7 @@ export class HostEffects implements NodeEffects {
     const buffer = new Uint8Array(packet.size + envelope.overheadBytes);
     const end = packet.encodeInto(buffer, envelope.headroomBytes);
     this.#pacer.run(this, () => {
+      this.observer?.packet(to, packet, "datagram");
       this.#transport.send(to, envelope.seal(buffer, envelope.headroomBytes, end, checksum));
     });
   }

@@ -28,7 +28,7 @@ export function makeDriver(
   onEvent: (event: NodeEvent) => void,
 ): MachineDriver {
   const { clock, rng } = ports;
-  return new MachineDriver({
+  const driver = new MachineDriver({
     transport: transport ?? guard.protect(ports.transport(bind.host, bind.port, tcpOnly)),
     clock,
     rng,
@@ -42,4 +42,6 @@ export function makeDriver(
     onTrouble: (error) => detached(clock, () => troubles.reportFromDriver(error)),
     onRefused: (reason, from) => reportRefusal(troubles, reason, from),
   });
+  driver.observe(ports.observer);
+  return driver;
 }

@@ -26,7 +26,9 @@ interface TroubleEmitter {
   hears(type: "trouble"): boolean;
 }
 
-type TroubleDependencies = Pick<Ports, "clock" | "unheard" | "warn">;
+type TroubleDependencies = Pick<Ports, "clock" | "unheard" | "warn"> & {
+  readonly observer?: { trouble(error: Error): void } | undefined;
+};
 
 export class Troubles {
   readonly #emitter: TroubleEmitter;
@@ -62,6 +64,7 @@ export class Troubles {
     const error =
       cause instanceof HearsayError ? cause : new HearsayError("ERR_INTERNAL", message, { cause });
     if (this.#warnsOfAll) this.warnIfUnheard(() => error, error.code);
+    this.#ports.observer?.trouble(error);
     this.#logger.warn({ err: cause }, message);
     this.#emitter.emit({ type: "trouble", error });
   }
@@ -109,6 +112,7 @@ export class Troubles {
     this.#logger.error({ err: error }, `${what} threw`);
     const said = describeThrown(error).message;
     const wrapped = new HearsayError("ERR_HANDLER", `${what} threw: ${said}`, { cause: error });
+    this.#ports.observer?.trouble(wrapped);
     const hasListener = this.#hasListener;
     this.#emitter.emit({ type: "trouble", error: wrapped });
     if (!hasListener) this.#giveToHost(wrapped);

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Aead, Crc32, NoisePrimitives, NonceSource } from "../../core/codec/index.ts";
+import type { NodeObserver } from "../../core/composition/index.ts";
 import type {
   AbortSignalLike,
   Address,
@@ -219,6 +220,8 @@ export interface Ports {
    * @internal
    */
   readonly onExit?: (last: () => void) => () => void;
+  /** Watches the messages and events of a simulated node. @internal */
+  readonly observer?: NodeObserver | undefined;
   /** Replaces `MAX_FAN_OUT`, so that a test can exceed that limit with a few nodes. @internal */
   readonly maxFanOut?: number;
   /** The CRC-32 function for checksums. @default a table-driven implementation in JavaScript */

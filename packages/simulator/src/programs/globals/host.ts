@@ -22,7 +22,15 @@ interface Modules {
 interface Host extends Readonly<Record<"AbortSignal" | "Math" | "performance", object>> {
   readonly Date: DateConstructor;
   readonly DOMException: new (message: string, name: string) => Error;
-  readonly process: { getBuiltinModule?(name: string): unknown };
+  readonly process: HostProcess;
+}
+
+interface HostProcess {
+  getBuiltinModule?(name: string): unknown;
+  on(event: string, listener: (error: unknown) => void): HostProcess;
+  off(event: string, listener: (error: unknown) => void): HostProcess;
+  listenerCount(event: string): number;
+  nextTick(callback: () => void): void;
 }
 
 // oxlint-disable-next-line no-restricted-globals -- the globals are replaced here, not used
