@@ -12,6 +12,7 @@ import { runMonitor } from "./monitor.ts";
 import { FakeNode, memberView, STARTED } from "../test/fake-node.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { until } from "@hearsay/terminal/test/processes";
+import type { TroubleEvent } from "hearsay";
 
 const servers: HttpServer[] = [];
 
@@ -46,7 +47,9 @@ describe("monitor", () => {
     node.emitter.emit({
       type: "trouble",
       // An error escapes control characters itself, unless it is multiline.
-      error: new HearsayError("ERR_SEND", "no \u001B[2J route", { isMultiline: true }),
+      error: new HearsayError("ERR_SEND", "no \u001B[2J route", {
+        isMultiline: true,
+      }) as TroubleEvent["error"],
     });
     await until(() => expect(terminal.stdout.text).toContain("route"));
     stop();

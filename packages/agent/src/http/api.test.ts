@@ -15,6 +15,7 @@ import { createApi, MAX_EVENT_STREAMS } from "./api.ts";
 import { EVENT_RING } from "./routes/event-ring.ts";
 import { explanationSchema } from "./routes/explain-json.ts";
 import { MAX_BODY_BYTES } from "./server/route.ts";
+import type { TroubleEvent } from "hearsay";
 
 const AT = "http://127.0.0.1:7980";
 
@@ -364,7 +365,10 @@ describe("events", () => {
     node.emitter.emit(join("b"));
     const reason = { type: "started", text: "started here" };
     expect(await events.next()).toMatchObject({ type: "join", member: { name: "b" }, reason });
-    node.emitter.emit({ type: "trouble", error: new HearsayError("ERR_SEND", "no route") });
+    node.emitter.emit({
+      type: "trouble",
+      error: new HearsayError("ERR_SEND", "no route") as TroubleEvent["error"],
+    });
     expect(await events.next()).toMatchObject({ type: "trouble", message: "no route" });
   });
 

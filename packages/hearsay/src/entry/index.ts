@@ -159,6 +159,7 @@ export type {
   UdpBlockedEvent,
   UdpRestoredEvent,
 } from "../gossip/swim/index.ts";
+export type { NodeSubscribeOptions } from "../gossip/topic/api/open-topics.ts";
 export type { Delivery, TopicOptions } from "../gossip/topic/api/topic-options.ts";
 export { Topic } from "../gossip/topic/api/topic.ts";
 export type {

@@ -95,9 +95,10 @@ import type { Tenant } from "../core/kernel/index.ts";
 import type { CommandOf, NameArgument, TenantNamed } from "../runtime/driver/protocol-types.ts";
 import type { OverlayView } from "../cluster/topics/api/broadcast-tenants.ts";
 import type { TopicOptions } from "../gossip/topic/api/topic-options.ts";
-import type { Topic, TopicView } from "../gossip/topic/api/topic.ts";
+import type { Topic, TopicMessage, TopicView } from "../gossip/topic/api/topic.ts";
 import { signalOf } from "../runtime/events/subscriptions.ts";
 import type { SubscriptionOptions, Unsubscribe } from "../runtime/events/subscriptions.ts";
+import type { NodePublishOptions, NodeSubscribeOptions } from "../gossip/topic/api/open-topics.ts";
 
 /** The result of `node.ping`. */
 export interface PingResult {
@@ -128,7 +129,7 @@ const CLOSE_NAMES = { timeoutMs: true, signal: true };
  *
  * - lifecycle: `start`, `ready`, `close`
  * - membership: `members`, `on`
- * - messaging: `topic`, `request`, `handle`
+ * - messaging: `subscribe`, `publish`, `topic`, `request`, `handle`
  * - shared data: `map`, `set`, `counter`, `presence`
  * - coordination: `single`, `lock`, `acquireLock`, `ring`
  *
@@ -962,6 +963,35 @@ export class HearsayNode<
   ): Topic<T, Input> {
     this.#onCall?.("topic");
     return this.#life.subsystems.need("topics").open(...nameAndOptions("topic", name, options));
+  }
+
+  /**
+   * Calls `handler` for the messages of a topic, until you call the returned function. The node
+   * opens the topic, and releases it after its last subscription, so names can be made at run time.
+   * The options and the `close()` of a handle from `topic` do not affect the subscription.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open
+   */
+  subscribe<T = unknown>(
+    name: string | ValueDefinition<"topic", T>,
+    handler: (message: TopicMessage<T>) => void,
+    options?: NodeSubscribeOptions<T>,
+  ): Unsubscribe {
+    this.#onCall?.("subscribe");
+    return this.#life.subsystems.need("topics").opened.subscribe(name, handler, options);
+  }
+
+  /**
+   * Publishes a value like `topic.publish`, but leaves no topic open. The node receives none of
+   * the topic's messages, unless it also subscribes.
+   * @throws HearsayError as `topic.publish` does
+   */
+  publish<T = unknown, Input = any>(
+    name: string | ValueDefinition<"topic", T, Input>,
+    value: NoInfer<Written<T, Input>>,
+    options?: NodePublishOptions<T>,
+  ): Promise<void> {
+    this.#onCall?.("publish");
+    return this.#life.subsystems.need("topics").opened.publish(name, value, options);
   }
 
   /**

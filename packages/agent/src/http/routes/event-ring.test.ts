@@ -5,6 +5,7 @@ import { eventSchema } from "../../answers/events.ts";
 import type { EventJson } from "../../answers/events.ts";
 import { EventRing } from "./event-ring.ts";
 import type { EventRingOptions } from "./event-ring.ts";
+import type { TroubleEvent } from "hearsay";
 
 function setUp(options: EventRingOptions = {}) {
   const ring = new EventRing(options);
@@ -26,7 +27,7 @@ function setUp(options: EventRingOptions = {}) {
       queue.push(
         ...messages.map((text) => ({
           type: "trouble" as const,
-          error: new HearsayError("ERR_SEND", text),
+          error: new HearsayError("ERR_SEND", text) as TroubleEvent["error"],
         })),
       );
       wake();

@@ -6,6 +6,7 @@
  * - A bug in hearsay throws an `Error` whose message starts with `BUG:`.
  * @module
  */
+import type { DecodeReason } from "./decode-reason.ts";
 import { oneLine } from "./one-line.ts";
 import { shortened, shortenedValue } from "./shortened.ts";
 import { describeThrown } from "./thrown.ts";
@@ -215,8 +216,51 @@ export interface ErrorDetails {
   readonly isMultiline?: boolean;
 }
 
+/** The codes with which a request or a write can fail, but also other calls. */
+type AttemptCode =
+  | "ERR_HALTED"
+  | "ERR_HANDLER"
+  | "ERR_INVALID"
+  | "ERR_MESSAGE_TOO_LARGE"
+  | "ERR_NO_HANDLER"
+  | "ERR_NO_OWNER"
+  | "ERR_OPTION"
+  | "ERR_PEER_INCAPABLE"
+  | "ERR_QUEUE_FULL"
+  | "ERR_SEND"
+  | "ERR_STATE"
+  | "ERR_TIMEOUT"
+  | "ERR_UNANSWERED"
+  | "ERR_UNKNOWN_MEMBER";
+
+type ExtraFields =
+  | {
+      readonly code: "ERR_DATABASE";
+      /** If `false`, the write has not committed and never will. */
+      readonly mayHaveRun: boolean;
+    }
+  | {
+      readonly code: AttemptCode;
+      /** Set for a request or a write. If `false`, it has not taken effect and never will. */
+      readonly mayHaveRun?: boolean;
+      /** The last member to which a request was sent. */
+      readonly member?: string | undefined;
+    }
+  | { readonly code: "ERR_DECODE"; readonly reason: DecodeReason }
+  | { readonly code: "ERR_RECORDING"; readonly line: number }
+  | { readonly code: "ERR_TRIAL"; readonly seed: number; readonly faults: string };
+
+/** A `HearsayError` whose `code` narrows its type to the fields that errors with this code have. */
+export type CodedError = HearsayError &
+  (ExtraFields | { readonly code: Exclude<ErrorCode, ExtraFields["code"]> });
+
 /** The class of all errors that hearsay throws. Use `code` to tell the errors apart. */
 export class HearsayError extends Error {
+  /** After `instanceof HearsayError`, comparing `code` narrows the error's type. */
+  declare static [Symbol.hasInstance]: <T>(
+    this: { readonly prototype: T },
+    value: unknown,
+  ) => value is HearsayError extends T ? CodedError : T;
   override readonly name: string = "HearsayError";
   readonly code: ErrorCode;
   readonly option: string | undefined;
@@ -232,6 +276,8 @@ export class HearsayError extends Error {
     // Loggers such as winston copy only the enumerable fields of an error.
     Object.defineProperty(this, "message", { enumerable: true });
     this.code = code;
+    // Only the creator of the error can know that nothing was written.
+    if (code === "ERR_DATABASE") Object.assign(this, { mayHaveRun: true });
     this.option = details.option && shortenedValue(details.option);
     this.expected = details.expected;
     const { received } = details;

@@ -66,7 +66,7 @@ export function reportDropped(
 ): void {
   const describe = (): HearsayError => {
     const message = `the protocol "${tenant}" dropped a message from ${from}: ${path}: ${why}. Validate the value before you send it, or change the field on every node`;
-    return new HearsayError("ERR_DECODE", message);
+    return Object.assign(new HearsayError("ERR_DECODE", message), { reason: "malformed" });
   };
   troubles.reportLoss(`dropped ${tenant}`, describe);
   troubles.warnIfUnheard(describe, `dropped ${tenant}`);

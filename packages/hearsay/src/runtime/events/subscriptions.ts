@@ -41,7 +41,10 @@ export class Subscriptions {
     if (signal !== undefined) {
       // `begin` can run the program's code, which can abort the signal.
       if (signal.aborted || this.#isClosed) end();
-      else (this.#withSignal.add(end), watch(signal, end));
+      else {
+        this.#withSignal.add(end);
+        watch(signal, end);
+      }
     }
     return Object.assign(end, { [Symbol.dispose]: end });
   }

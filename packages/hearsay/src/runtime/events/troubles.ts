@@ -20,6 +20,7 @@ import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import { GuardedLogger } from "../host/logger.ts";
 import { MAX_KINDS, ReportThrottle } from "./report-throttle.ts";
+import type { CodedError } from "../../core/kernel/errors.ts";
 
 interface TroubleEmitter {
   emit(event: TroubleEvent): void;
@@ -66,7 +67,7 @@ export class Troubles {
     if (this.#warnsOfAll) this.warnIfUnheard(() => error, error.code);
     this.#ports.observer?.trouble(error);
     this.#logger.warn({ err: cause }, message);
-    this.#emitter.emit({ type: "trouble", error });
+    this.#emitter.emit({ type: "trouble", error: error as CodedError });
   }
 
   /**
@@ -114,7 +115,7 @@ export class Troubles {
     const wrapped = new HearsayError("ERR_HANDLER", `${what} threw: ${said}`, { cause: error });
     this.#ports.observer?.trouble(wrapped);
     const hasListener = this.#hasListener;
-    this.#emitter.emit({ type: "trouble", error: wrapped });
+    this.#emitter.emit({ type: "trouble", error: wrapped as CodedError });
     if (!hasListener) this.#giveToHost(wrapped);
   }
 
@@ -150,5 +151,5 @@ export class Troubles {
  */
 export interface TroubleEvent {
   readonly type: "trouble";
-  readonly error: HearsayError;
+  readonly error: CodedError;
 }

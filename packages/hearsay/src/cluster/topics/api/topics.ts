@@ -25,14 +25,9 @@ import type { Subsystem, Unconfirmed } from "../../../runtime/subsystem/subsyste
 import { Publications, soon } from "./publications.ts";
 import type { TopicNode, TopicsHost } from "./publications.ts";
 import type { ReadersBehind } from "../../../gossip/topic/protocol/pace.ts";
-import { Topic } from "../../../gossip/topic/api/topic.ts";
-import type { OwnMessage, TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
-import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
-import {
-  checkSameOptions,
-  checkTopicName,
-  resolveTopicOptions,
-} from "../../../gossip/topic/api/topic-options.ts";
+import { earliestStart, OpenTopics } from "../../../gossip/topic/api/open-topics.ts";
+import type { OwnMessage, Topic, TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
+import { MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
 import type { TopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
@@ -45,9 +40,6 @@ import type { Tracing } from "../../../runtime/options/tracing.ts";
  */
 const MAX_LISTED_TOPICS = 1024;
 
-/** A topic with any message type. */
-type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
-
 interface Options extends Pick<CheckedNetworkOptions, "name" | "discovery"> {
   readonly eventBuffer: EventBuffer;
   readonly tracing: Tracing | undefined;
@@ -55,6 +47,14 @@ interface Options extends Pick<CheckedNetworkOptions, "name" | "discovery"> {
 
 export class Topics implements Subsystem, TopicOwner {
   readonly publications: Publications;
+  readonly opened: OpenTopics = new OpenTopics(this, {
+    begin: (topic) => this.#begin(topic),
+    markRead: ({ name }) => {
+      this.publications.endBatch(name);
+      this.publications.command({ type: "ownRead", topic: name });
+    },
+    onRemoved: (name) => this.#onRemoved(name),
+  });
   readonly calls: Calls;
   readonly clock: Clock;
   readonly after: After = (ms, callback) => this.clock.wake(later(this.clock.now(), ms), callback);
@@ -68,7 +68,6 @@ export class Topics implements Subsystem, TopicOwner {
    */
   readonly #readiness: Readiness;
   readonly #hasDiscovery: boolean;
-  readonly #open = new Map<string, OpenTopic>();
   /** The number of received messages for each topic that is not open on this node. */
   readonly #unopenedCounts = new LazyMap<string, number>();
   /** The pending `ready` calls of each topic. */
@@ -79,7 +78,7 @@ export class Topics implements Subsystem, TopicOwner {
    */
   readonly #undeclared = new LazySet<string>();
   /** Closed topics whose last publications wait for an asynchronous schema. */
-  readonly #closing = new LazySet<OpenTopic>();
+  readonly #closing = new LazySet<Topic>();
   /**
    * The error with which the node was stopped. Topics that are opened afterwards end immediately.
    */
@@ -94,7 +93,7 @@ export class Topics implements Subsystem, TopicOwner {
     readiness: Readiness,
   ) {
     this.publications = new Publications(name, ports, host, channels, (own) => {
-      this.#open.get(own.topic)?.deliver(own);
+      this.opened.deliver(own);
     });
     this.clock = ports.clock;
     this.host = host;
@@ -108,53 +107,46 @@ export class Topics implements Subsystem, TopicOwner {
 
   /** @internal */
   capacities(): Capacity[] {
-    return [{ kind: "topics", used: this.#open.size, limit: MAX_TOPICS }];
+    return [{ kind: "topics", used: this.opened.size, limit: MAX_TOPICS }];
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   open<T>(name: string, options: TopicOptions<T>): Topic<T> {
-    checkTopicName(name);
     if (typeof options !== "object" || options === null)
       throw optionError("topic", "options in an object", options);
-    // The message type is the type that the application gave when it first opened the topic.
-    const known = this.#open.get(name) as Topic<T> | undefined;
-    if (known !== undefined) {
-      checkSameOptions(name, known.options, options);
-      return known;
-    }
-    const resolved = resolveTopicOptions(options);
-    checkTopicCount(this.#open.size, this.calls);
-    const topic = new Topic<T>(name, resolved, this);
-    this.#open.set(name, topic);
-    this.#unopenedCounts.delete(name);
-    if (this.#ended === undefined) this.#begin(topic);
-    else topic.end(this.#ended.message);
-    return topic;
+    return this.opened.open(name, options);
+  }
+
+  receivers(name: string): readonly Topic[] {
+    return this.opened.receivers(name);
   }
 
   /** Describes the open topics, and the topics that this node knows from other nodes. */
   views(): TopicView[] {
-    const others = new Map(this.#unopenedCounts);
+    const open = this.opened.views();
+    const others = new Map([...this.#unopenedCounts].filter(([name]) => !open.has(name)));
     for (const name of this.host.running?.directory.names("topic") ?? []) {
       if (others.size >= MAX_LISTED_TOPICS) break;
-      if (!this.#open.has(name) && !others.has(name)) others.set(name, 0);
+      if (!open.has(name) && !others.has(name)) others.set(name, 0);
     }
     const known = Array.from(others, ([name, delivered]) => {
       return { name, open: false, published: 0, waiting: 0, delivered, subscribers: 0, missed: 0 };
     });
-    return [...Array.from(this.#open.values(), (topic) => topic.view()), ...known];
+    return [...open.values(), ...known];
   }
 
   start(): void {
-    for (const topic of this.#open.values()) this.#begin(topic);
+    for (const topic of this.opened.allReceivers()) this.#begin(topic);
     this.#readiness.ready({}).then(() => this.#resolveReady(), noop);
   }
 
   deliver(event: NodeEvent): boolean {
     switch (event.type) {
-      case "runReceived":
-        this.#open.get((event as BatchReceived).topic)?.deliverRun(event as BatchReceived);
+      case "runReceived": {
+        const batch = event as BatchReceived;
+        this.opened.each(batch.topic, (topic) => topic.deliverRun(batch));
         return true;
+      }
       case "delivered":
         this.#onBroadcast(event as Delivered);
         return true;
@@ -201,7 +193,7 @@ export class Topics implements Subsystem, TopicOwner {
    * or is gone. There is no timeout.
    */
   flush(): Promise<void> {
-    const topics = [...this.#open.values(), ...this.#closing];
+    const topics = [...this.opened.all(), ...this.#closing];
     const validating = topics.flatMap((topic) => topic.validating ?? []);
     if (validating.length === 0) return this.#flush(undefined);
     return Promise.all(validating).then(() => this.#flush(undefined));
@@ -229,7 +221,7 @@ export class Topics implements Subsystem, TopicOwner {
     this.#ended = error;
     this.publications.close(error);
     for (const waiters of this.#unready.values()) waiters.reject(error);
-    for (const topic of this.#open.values()) topic.end(error.message);
+    this.opened.end(error.message);
   }
 
   ready(name: string, options: AbortOptions): Promise<void> {
@@ -270,22 +262,21 @@ export class Topics implements Subsystem, TopicOwner {
   }
 
   closeTopic(name: string): Promise<void> {
-    const topic = this.#open.get(name) as OpenTopic;
+    const topic = this.opened.closeHandle(name);
     const { published, waiting } = topic.view();
-    this.#open.delete(name);
-    this.publications.credits.onReaders(name, false);
-    if (topic.hasSubscribed) {
-      this.publications.endBatch(name);
-      this.publications.command({ type: "ownRead", topic: name });
-    }
-    // Unsubscribe immediately, so that reopening the topic starts a new subscription.
-    this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
     const { validating } = topic;
     if (validating === undefined) {
       return published + waiting === 0 ? Promise.resolve() : this.#flush(name);
     }
     this.#closing.add(topic);
     return validating.then(() => (this.#closing.delete(topic), this.#flush(name)));
+  }
+
+  #onRemoved(name: string): void {
+    if (this.receivers(name).length > 0) return this.reconsider(name);
+    this.publications.credits.onReaders(name, false);
+    // Unsubscribe immediately, so that reopening the topic starts a new subscription.
+    this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
   }
 
   /**
@@ -303,25 +294,26 @@ export class Topics implements Subsystem, TopicOwner {
   /** Handles a message that was broadcast to all nodes by flood, rumor or mail. */
   #onBroadcast(event: Delivered): void {
     const { topic: name, origin, epoch, number, hops } = event;
-    const topic = this.#open.get(name);
-    if (topic === undefined) {
+    if (this.receivers(name).length === 0) {
       const count = this.#unopenedCounts.get(name);
       if (count === undefined && this.#unopenedCounts.size >= MAX_LISTED_TOPICS) return;
       return void this.#unopenedCounts.set(name, (count ?? 0) + 1);
     }
-    if (hops === 0 && topic.options.delivery !== "tree") this.publications.name(event);
-    topic.deliver(event);
+    const delivery = this.opened.handle(name)?.options.delivery ?? "tree";
+    if (hops === 0 && delivery !== "tree") this.publications.name(event);
+    this.opened.deliver(event);
     if (hops === 0) return;
     this.publications.command({ type: "arrived", topic: name, origin, epoch, number });
   }
 
   #onLost(event: MessagesLost): void {
     const { topic, origin, epoch, from, to, count } = event;
-    this.#open.get(topic)?.miss(origin, count);
+    this.opened.each(topic, (receiver) => receiver.miss(origin, count));
     this.host.emit({ type: "skipped", origin, epoch, from, to, topic, count });
   }
 
-  #begin(topic: OpenTopic): void {
+  #begin(topic: Topic): void {
+    this.#unopenedCounts.delete(topic.name);
     topic.begin();
     this.reconsider(topic.name);
     const node = this.host.running as TopicNode | undefined;
@@ -338,9 +330,9 @@ export class Topics implements Subsystem, TopicOwner {
     this.#undeclared.clear();
     this.publications.command({ type: "wake" });
     for (const topic of names) {
-      const open = this.#open.get(topic);
-      const isSubscribed = open?.decide() ?? false;
-      const since = open?.options.history === false ? open.since : undefined;
+      const wanting = this.receivers(topic).filter((receiver) => receiver.decide());
+      const isSubscribed = wanting.length > 0;
+      const since = earliestStart(wanting);
       this.publications.command({ type: "subscribe", topic, isSubscribed, since });
     }
     this.#resolveReady();
@@ -352,7 +344,7 @@ export class Topics implements Subsystem, TopicOwner {
     const { by, coverage } = this.#readiness;
     if (!node.directory.hasOthers) return by !== undefined;
     if (coverage === "provisional") return false;
-    const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
+    const needsOverlay = this.opened.handle(name)?.options.delivery === "flood";
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }
 

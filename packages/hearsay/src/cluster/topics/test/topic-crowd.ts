@@ -72,6 +72,7 @@ export class TopicCrowd implements TopicStage {
     const known = topics.get(name);
     if (known !== undefined) return known;
     const opened = new Topic<number>(name, resolveTopicOptions({ history: false }), {
+      receivers: () => [],
       publications: {
         publish: (topic, payload) => {
           queue.push({ type: "publish", topic, payload });

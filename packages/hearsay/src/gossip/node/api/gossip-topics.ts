@@ -10,15 +10,9 @@ import type { ClusterClock } from "../../reliable-broadcast/cluster-clock.ts";
 import type { TopicStart } from "../../reliable-broadcast/doubtful-copies.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { checkTopicCount } from "../../topic/api/topic-limits.ts";
-import {
-  checkSameOptions,
-  checkTopicName,
-  resolveTopicOptions,
-} from "../../topic/api/topic-options.ts";
+import { earliestStart, OpenTopics } from "../../topic/api/open-topics.ts";
 import type { TopicOptions } from "../../topic/api/topic-options.ts";
-import { Topic } from "../../topic/api/topic.ts";
-import type { OwnMessage, TopicOwner } from "../../topic/api/topic.ts";
+import type { OwnMessage, Topic, TopicOwner } from "../../topic/api/topic.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 import { UnreadMessages } from "./unread-messages.ts";
 
@@ -34,25 +28,21 @@ export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding">
 export class GossipTopics {
   delivered = 0;
   missed = 0;
+  readonly opened: OpenTopics;
   readonly #owner: TopicOwner;
-  readonly #open = new Map<string, Topic>();
   /** The starts of the open topics that want no history. */
   readonly #starts = new LazyMap<string, TopicStart>();
   #clock: ClusterClock | undefined;
   #unread: UnreadMessages | undefined;
-  #endReason: string | undefined;
 
   /** @param flush resolves when a peer has confirmed a topic's messages, or after a report */
   constructor(
-    owner: Omit<TopicOwner, "reconsider" | "closeTopic">,
+    owner: Omit<TopicOwner, "reconsider" | "closeTopic" | "receivers">,
     flush: (name: string) => Promise<void>,
   ) {
     const closeTopic = async (name: string): Promise<void> => {
-      const topic = this.#open.get(name) as Topic;
+      const topic = this.opened.closeHandle(name);
       const { published, waiting } = topic.view();
-      this.#open.delete(name);
-      this.#starts.delete(name);
-      if (topic.hasSubscribed && topic.options.history) this.#unread?.markRead(name);
       if (published + waiting === 0) return;
       await topic.validating;
       await flush(name);
@@ -63,45 +53,43 @@ export class GossipTopics {
           return { origin: nameOfOrigin(origin), number, payload };
         },
       );
-    this.#owner = { ...owner, reconsider: noop, closeTopic, ownHistory };
+    const receivers = (name: string): readonly Topic[] => this.opened.receivers(name);
+    this.#owner = { ...owner, reconsider: noop, closeTopic, ownHistory, receivers };
+    this.opened = new OpenTopics(this.#owner, {
+      begin: (topic) => this.#begin(topic),
+      markRead: ({ name, options }) => {
+        if (options.history) this.#unread?.markRead(name);
+      },
+      onRemoved: (name) => this.#noteStart(name),
+    });
   }
 
   start({ reliable }: RunningGossip): void {
     this.#unread = new UnreadMessages(reliable.log);
     this.#clock = reliable.clock;
-    for (const topic of this.#open.values()) this.#noteStart(topic);
+    for (const { name } of this.opened.allReceivers()) this.#noteStart(name);
     reliable.consult((name) => this.#starts.get(name));
   }
 
   open<T>(name: string, options: GossipTopicOptions<T>): Topic<T> {
-    checkTopicName(name);
     checkNames(checkOptions(options), { encoding: true, history: true }, "topic");
-    const known = this.#open.get(name) as Topic<T> | undefined;
-    if (known !== undefined) {
-      checkSameOptions(name, known.options, options);
-      return known;
-    }
-    checkTopicCount(this.#open.size, this.#owner.calls);
-    const topic = new Topic<T>(name, resolveTopicOptions(options), this.#owner);
-    this.#open.set(name, topic as Topic);
-    if (this.#endReason === undefined) this.#begin(topic as Topic);
-    else topic.end(this.#endReason);
-    return topic;
+    return this.opened.open(name, options);
   }
 
   deliver(message: Delivered): void {
-    if (this.#endReason !== undefined) return;
+    if (this.opened.isEnded) return;
     this.delivered++;
-    const topic = this.#open.get(message.topic);
-    if (topic?.hasSubscribed !== true) this.#unread?.add(message);
-    topic?.deliver(message, nameOfOrigin(message.origin));
+    const receivers = this.opened.receivers(message.topic);
+    const isRead = receivers.length > 0 && receivers.every((topic) => topic.hasSubscribed);
+    if (!isRead) this.#unread?.add(message);
+    this.opened.deliver(message, nameOfOrigin(message.origin));
   }
 
   /** The topic of a lost message is unknown, so every topic gets the report. */
   miss({ origin, count }: MessagesMissed): void {
-    if (this.#endReason !== undefined) return;
+    if (this.opened.isEnded) return;
     this.missed += count ?? 1;
-    for (const topic of this.#open.values()) topic.miss(nameOfOrigin(origin), count);
+    for (const topic of this.opened.allReceivers()) topic.miss(nameOfOrigin(origin), count);
   }
 
   /**
@@ -109,19 +97,19 @@ export class GossipTopics {
    * messages.
    */
   async end(reason: string): Promise<void> {
-    this.#endReason ??= reason;
-    for (const topic of this.#open.values()) topic.end(reason);
-    for (const topic of this.#open.values()) await topic.validating;
+    this.opened.end(reason);
+    for (const topic of this.opened.all()) await topic.validating;
   }
 
-  #noteStart({ name, options, since }: Topic): void {
-    if (options.history || this.#clock === undefined) return;
-    this.#starts.set(name, { at: since, stamp: this.#clock.stampAt(since) });
+  #noteStart(name: string): void {
+    const since = earliestStart(this.opened.receivers(name));
+    if (since === undefined || this.#clock === undefined) this.#starts.delete(name);
+    else this.#starts.set(name, { at: since, stamp: this.#clock.stampAt(since) });
   }
 
   #begin(topic: Topic): void {
     topic.begin();
-    this.#noteStart(topic);
+    this.#noteStart(topic.name);
     if (!topic.options.history) return;
     for (const message of this.#unread?.of(topic.name, "others", this.#owner.clock.now()) ?? [])
       topic.deliver(message, nameOfOrigin(message.origin));

@@ -58,7 +58,7 @@ import { checkBound, reportStart } from "../../../runtime/driver/reports.ts";
 import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress, checkSeeds } from "../../../runtime/options/network-options.ts";
-import type { Topic } from "../../topic/api/topic.ts";
+import type { Topic, TopicMessage } from "../../topic/api/topic.ts";
 import { GossipAggregates } from "./gossip-aggregates.ts";
 import { closeGossip, flushTopic } from "./gossip-close.ts";
 import type { Closing } from "./gossip-close.ts";
@@ -78,6 +78,8 @@ import { GossipTopics } from "./gossip-topics.ts";
 import type { GossipTopicOptions } from "./gossip-topics.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 import type { SubscriptionOptions, Unsubscribe } from "../../../runtime/events/subscriptions.ts";
+import type { NodePublishOptions, NodeSubscribeOptions } from "../../topic/api/open-topics.ts";
+import type { Written } from "../../../runtime/schemas/schema.ts";
 
 /** The events of a gossip node, including the events of your own protocols. */
 export type GossipEvent<Tenants extends readonly Tenant[] = []> =
@@ -266,6 +268,32 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     options: GossipTopicOptions<T> = {},
   ): Topic<T, Input> {
     return this.#topics.open(...nameAndOptions("topic", name, options));
+  }
+
+  /**
+   * Calls `handler` for the messages of a topic, until you call the returned function. The node
+   * opens the topic, and releases it after its last subscription, so names can be made at run time.
+   * The options and the `close()` of a handle from `topic` do not affect the subscription.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open
+   */
+  subscribe<T = unknown>(
+    name: string | ValueDefinition<"topic", T>,
+    handler: (message: TopicMessage<T>) => void,
+    options?: NodeSubscribeOptions<T>,
+  ): Unsubscribe {
+    return this.#topics.opened.subscribe(name, handler, options);
+  }
+
+  /**
+   * Publishes a value like `topic.publish`, but leaves no topic open.
+   * @throws HearsayError as `topic.publish` does
+   */
+  publish<T = unknown, Input = any>(
+    name: string | ValueDefinition<"topic", T, Input>,
+    value: NoInfer<Written<T, Input>>,
+    options?: NodePublishOptions<T>,
+  ): Promise<void> {
+    return this.#topics.opened.publish(name, value, options);
   }
 
   /**

@@ -117,7 +117,7 @@ test("the node's events keep their types if a protocol declares no events", asyn
     name: "a",
     tenants: (context): [Tenant<Note, Order>] => [notes(context, [])],
   });
-  gossip.on("trouble", ({ error }) => void expectTypeOf(error).toEqualTypeOf<HearsayError>());
+  gossip.on("trouble", ({ error }) => void expectTypeOf(error).toExtend<HearsayError>());
   await gossip.stop();
 });
 

@@ -14,6 +14,7 @@ function setUp() {
     clock,
     after: (ms: number, callback: () => void) => clock.wake(later(clock.now(), ms), callback),
     calls: { notify: callListener },
+    receivers: () => [],
     reconsider: () => {},
     buffer: { maxEvents: 2, maxBytes: 1 << 20 },
     host: { trouble: ({ message }: Error) => troubles.push(message) },

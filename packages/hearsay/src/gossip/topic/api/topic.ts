@@ -128,6 +128,11 @@ export interface TopicOwner {
   readonly undecodable: (facts: Readonly<Record<string, unknown>>, message: string) => void;
   /** Resolves when the other members know whether this node wants the topic's messages. */
   ready(topic: string, options: AbortOptions): Promise<void>;
+  /**
+   * Returns the objects that receive a topic's messages on this node.
+   * @internal
+   */
+  receivers(topic: string): readonly Topic[];
   /** Schedules a call of `decide` for the end of the current tick. */
   reconsider(topic: string): void;
   /**
@@ -226,6 +231,8 @@ export class Topic<T = unknown, Input = any> {
   #early: EarlyMessages | undefined;
   /** The backlogs of the readers. A gossip node does not count them. */
   #readers: Readers | undefined;
+  #behind: ReadersBehind = "none";
+  #isFull = false;
 
   constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
     this.name = name;
@@ -281,9 +288,9 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /**
-   * Closes the topic for all of its users on this node. Iterators end and handlers stop
-   * immediately, but queued messages are still sent. The topic no longer counts towards the limit
-   * of open topics, and you can open it again with different options.
+   * Closes the topic for all callers of `node.topic` on this node. Iterators end and handlers stop
+   * immediately, but queued messages are still sent, and the subscriptions of `node.subscribe`
+   * continue. You can open the topic again with different options.
    * @returns a promise that resolves when every subscriber has received this node's messages or is
    *   gone; it never rejects. A gossip node waits for one peer, and emits `trouble` after
    *   `closeTimeoutMs`
@@ -355,9 +362,20 @@ export class Topic<T = unknown, Input = any> {
   #openReaders(): Readers | undefined {
     const owner = this.#owner;
     if (owner.onReaders === undefined || this.#ended !== undefined) return undefined;
-    return (this.#readers ??= new Readers(owner, (behind, isFull) =>
-      owner.onReaders?.(this.name, behind, isFull),
-    ));
+    return (this.#readers ??= new Readers(owner, (behind, isFull) => {
+      this.#behind = behind;
+      this.#isFull = isFull;
+      this.#tellPublishers();
+    }));
+  }
+
+  /** Publishers know one state for each name, so it covers the readers of all receivers. */
+  #tellPublishers(): void {
+    const reading = this.#owner.receivers(this.name).filter((one) => one.#subscribers > 0);
+    const isAny = reading.some((one) => one.#behind !== "none");
+    const share = reading.every((one) => one.#behind === "all") ? "all" : "some";
+    const isFull = reading.some((one) => one.#isFull);
+    this.#owner.onReaders?.(this.name, isAny ? share : "none", isFull);
   }
 
   /**
@@ -532,6 +550,28 @@ export class Topic<T = unknown, Input = any> {
     return this.#hasSubscribed;
   }
 
+  /** @internal */
+  get hasSubscribers(): boolean {
+    return this.#subscribers > 0;
+  }
+
+  /** @internal Makes a new topic one that never asks for messages. */
+  onlyPublish(): void {
+    this.#isUsed = true;
+    this.#wantsMessages = false;
+  }
+
+  /** @internal Treats the next subscriber as the first, and keeps receiving until then. */
+  awaitSubscriber(): void {
+    this.#isUsed = this.#hasSubscribed = false;
+    if (this.options.history) this.#early ??= new EarlyMessages(this.#owner);
+  }
+
+  /** @internal Copies the own history for the first subscriber, before it is marked as read. */
+  saveOwnHistory(): void {
+    if (!this.#hasSubscribed && (this.#early?.remainingMs ?? -1) >= 0) this.#holdOwnHistory();
+  }
+
   /** The history includes the messages that this node published before the first subscription. */
   #holdOwnHistory(): void {
     const messages = this.#owner.ownHistory?.(this.name) ?? [];
@@ -582,10 +622,13 @@ export class Topic<T = unknown, Input = any> {
    */
   #releaseEarly(): void {
     const early = this.#early;
-    if (early === undefined) return;
+    if (early === undefined || !this.#hasSubscribed) return;
     this.#early = undefined;
-    for (const [{ deliver }, payload] of early.take()) {
-      if (this.#ended === undefined && this.#subscribers > 0) deliver(payload);
+    for (const [entry, payload] of early.take()) {
+      if (this.#ended !== undefined) return;
+      if (this.#subscribers > 0) entry.deliver(payload);
+      // A handler has unsubscribed, so the topic may be waiting for its next subscriber.
+      else (this.#early as EarlyMessages | undefined)?.hold(entry, payload);
     }
     for (const [origin, count] of early.dropped) {
       if (this.#ended !== undefined) return;
@@ -674,7 +717,7 @@ export class Topic<T = unknown, Input = any> {
    * their own.
    */
   #publish(value: unknown): Promise<void> | undefined {
-    if (this.#hasSubscribed) this.#releaseEarly();
+    for (const receiver of this.#owner.receivers(this.name)) receiver.#releaseEarly();
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
     const schema = this.#schema;
     const trace = this.#owner.tracing && activeTrace(this.#owner.tracing);
@@ -698,7 +741,11 @@ export class Topic<T = unknown, Input = any> {
     );
     // As with a synchronous schema, local subscribers must have received the message when the call
     // resolves.
-    return sent instanceof Promise ? sent.then(() => schema.incoming.pending) : undefined;
+    if (!(sent instanceof Promise)) return undefined;
+    return sent.then(async () => {
+      for (const receiver of this.#owner.receivers(this.name))
+        await receiver.#schema?.incoming.pending;
+    });
   }
 
   async #await(sent: Promise<void>): Promise<void> {

@@ -49,6 +49,10 @@ const SOURCES: Record<string, (a: HearsayNode, b: HearsayNode, cluster: VirtualC
       add: (heard, options) => a.topic("x").subscribe(heard, options),
       cause: () => b.topic("x").publish(1),
     }),
+    "node.subscribe": (a, b) => ({
+      add: (heard, options) => a.subscribe("x", heard, { history: false, ...options }),
+      cause: () => b.publish("x", 1),
+    }),
     "topic.messages": (a, b) => ({
       add: (heard, options) => read(a.topic("x").messages(options), heard),
       cause: () => b.topic("x").publish(1),
@@ -79,11 +83,11 @@ const SOURCES: Record<string, (a: HearsayNode, b: HearsayNode, cluster: VirtualC
     }),
     "ring.watch": (a, _, cluster) => ({
       add: (heard, options) => a.ring("x").watch(heard, options),
-      cause: () =>
-        cluster
-          .createNode({ name: `c${count++}`, seeds: ["a"] })
-          .start()
-          .then(() => cluster.sleep("10s")),
+      cause: () => {
+        const joiner = cluster.createNode({ name: `c${count++}`, seeds: ["a"] });
+        joiner.ring("x");
+        return joiner.start();
+      },
     }),
     "presence.watch": (a) => ({
       add: (heard, options) => a.presence("x").watch(heard, options),
@@ -128,7 +132,8 @@ describe.each(Object.entries(SOURCES))("%s", (_, makeSource) => {
       };
       const lasting = new AbortController().signal;
       {
-        using _subscription = add(lasting);
+        using subscription = add(lasting);
+        expect(subscription[Symbol.dispose]).toBeTypeOf("function");
         expect(await isLive()).toBe(true);
       }
       expect([await isLive(), getEventListeners(lasting, "abort")]).toEqual([false, []]);
