@@ -49,3 +49,15 @@ test("the code narrows the error of a trouble event, and a subclass keeps its ow
     error instanceof RequestError ? error : undefined,
   ).returns.toEqualTypeOf<RequestError | undefined>();
 });
+
+test("instanceof narrows an Error and any, and still separates the members of a union", () => {
+  expectTypeOf((error: Error) =>
+    error instanceof HearsayError && error.code === "ERR_DATABASE" ? error.mayHaveRun : "other",
+  ).returns.toEqualTypeOf<boolean | "other">();
+  expectTypeOf((error: any) =>
+    error instanceof HearsayError && error.code === "ERR_DATABASE" ? error.mayHaveRun : "other",
+  ).returns.toEqualTypeOf<boolean | "other">();
+  expectTypeOf((result: string | HearsayError) =>
+    result instanceof HearsayError ? undefined : result,
+  ).returns.toEqualTypeOf<string | undefined>();
+});

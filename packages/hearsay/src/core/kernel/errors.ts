@@ -254,13 +254,25 @@ type ExtraFields =
 export type CodedError = HearsayError &
   (ExtraFields | { readonly code: Exclude<ErrorCode, ExtraFields["code"]> });
 
+/**
+ * The type of a value after `instanceof`. A subclass keeps its own type. So does a value whose
+ * declared type names `HearsayError`, or the `else` branch would not exclude that type.
+ */
+type Instance<Class, Value> = HearsayError extends Class
+  ? unknown extends Value
+    ? CodedError
+    : [Extract<Value, HearsayError>] extends [never]
+      ? CodedError
+      : Class
+  : Class;
+
 /** The class of all errors that hearsay throws. Use `code` to tell the errors apart. */
 export class HearsayError extends Error {
   /** After `instanceof HearsayError`, comparing `code` narrows the error's type. */
-  declare static [Symbol.hasInstance]: <T>(
-    this: { readonly prototype: T },
-    value: unknown,
-  ) => value is HearsayError extends T ? CodedError : T;
+  declare static [Symbol.hasInstance]: <Class, Value>(
+    this: { readonly prototype: Class },
+    value: Value | NoInfer<Instance<Class, Value>>,
+  ) => value is Instance<Class, Value>;
   override readonly name: string = "HearsayError";
   readonly code: ErrorCode;
   readonly option: string | undefined;
