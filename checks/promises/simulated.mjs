@@ -54,6 +54,11 @@ export function previousGossip() {
   return load("gossip.js");
 }
 
+/** @returns {Promise<typeof import("hearsay/anti-entropy")>} */
+export function previousAntiEntropy() {
+  return load("anti-entropy.js");
+}
+
 /** @returns {Promise<typeof import("hearsay/postgres")>} */
 export function previousPostgres() {
   return load("postgres.js");

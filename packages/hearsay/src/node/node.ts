@@ -234,7 +234,7 @@ export class HearsayNode<
    * Published messages and Serf events and queries wait up to two seconds for the first attempt to
    * join.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`,
-   *   `ERR_STATE`; `ERR_TENANT` if two protocols of the node have the same name or channel id
+   *   `ERR_STATE`; `ERR_TENANT` if two of your protocols have the same name or channel id
    */
   start(): Promise<void> {
     this.#onCall?.("start");

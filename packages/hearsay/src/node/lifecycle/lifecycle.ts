@@ -451,6 +451,11 @@ export class Lifecycle implements ShutdownNode {
     if (error !== undefined) this.#refuse(error);
   }
 
+  #checkTenants({ member }: MemberEvent): void {
+    const error = this.#running?.ownTenants.mismatchWith(member.name);
+    if (error !== undefined) this.#troubles.reportThrottled("tenants", () => error);
+  }
+
   /** Closes a node that must not act in its cluster. */
   #refuse(error: HearsayError): void {
     this.subsystems.readiness.close(error);
@@ -467,6 +472,7 @@ export class Lifecycle implements ShutdownNode {
       return void this.#running?.exits.check((event as ProcessWanted).process);
     }
     if (event.type === "join") this.#checkClusterName(event as MemberEvent);
+    if (event.type === "join" || event.type === "update") this.#checkTenants(event as MemberEvent);
     if (this.subsystems.deliver(event) || !isHearsayEvent(event)) return;
     this.emitter.emit(event);
     if (event.type === "conflict") reportConflict(this.#troubles, event);

@@ -5,8 +5,8 @@
  * @module
  */
 import { admitGuests, borrowedLetter, ForwardedPeers } from "../../core/composition/index.ts";
-import { channelBit, NO_CHANNELS, protocolOf } from "../../core/kernel/index.ts";
-import type { Channel, ChannelSet, HearsayError, PeerId } from "../../core/kernel/index.ts";
+import { channelBit, HearsayError, NO_CHANNELS, protocolOf } from "../../core/kernel/index.ts";
+import type { Channel, ChannelSet, PeerId } from "../../core/kernel/index.ts";
 import type { Peers, RegisteredProtocol, Tenant } from "../../core/kernel/index.ts";
 import { InterceptedEffects } from "../../gossip/broadcast/intercepted-effects.ts";
 import { HyParView } from "../../gossip/hyparview/index.ts";
@@ -82,13 +82,26 @@ export class OwnTenants {
     return (this.#guests[this.#own.indexOf(this.named(name))] as Tenant).name;
   }
 
+  /**
+   * Returns an error if a member runs one of these protocols under a moved letter, and this node
+   * does not. The two then cannot hear each other.
+   */
+  mismatchWith(member: string): HearsayError | undefined {
+    if (this.#own.length === 0) return undefined;
+    const apart = this.#movedAt(member) & ~this.moved;
+    const tenant = this.#own.find(({ wire }) => wire.channel && apart & channelBit(wire.channel));
+    if (tenant === undefined) return undefined;
+    const message = `tenant "${tenant.name}" cannot reach the member "${member}": that member also runs the built-in feature with the letter "${tenant.wire.channel}", and this node does not. Give all nodes the same options maps, topics, state, aggregates, requests and detection`;
+    return new HearsayError("ERR_TENANT", message, { option: "tenants", received: tenant.name });
+  }
+
   #nameOf(member: PeerId | string): string {
     if (typeof member === "string") return member;
     return this.#peers.has(member) ? this.#peers.nameOf(member) : "";
   }
 
-  #movedAt(peer: PeerId): ChannelSet {
-    const meta = this.#membership().metaOf(this.#nameOf(peer));
+  #movedAt(member: PeerId | string): ChannelSet {
+    const meta = this.#membership().metaOf(this.#nameOf(member));
     if (meta === undefined) return NO_CHANNELS;
     let moved = this.#movedIn.get(meta);
     if (moved === undefined) this.#movedIn.set(meta, (moved = movedChannelsIn(meta)));

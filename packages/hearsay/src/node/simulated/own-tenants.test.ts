@@ -100,10 +100,18 @@ test(
       contexts.set(context.name, context);
       return [new Averaging(context)];
     };
-    await cluster.form(["a", "b", "plain", "off"], (name) => ({
-      ...(name !== "plain" && { tenants }),
-      ...(name === "off" && { aggregates: false }),
-    }));
+    const troubles: string[] = [];
+    await cluster.form(
+      ["a", "b", "plain", "off"],
+      (name) => ({
+        ...(name !== "plain" && { tenants }),
+        ...(name === "off" && { aggregates: false }),
+      }),
+      (node) => node.on("trouble", ({ error }) => troubles.push(`${node.name}: ${error.message}`)),
+    );
+    expect(troubles).toEqual([
+      expect.stringMatching(/^off: tenant "averaging" cannot reach the member/u),
+    ]);
     const { peers, sampler } = contexts.get("a")!;
     const speakers = new Speakers(channel("g"), peers, sampler).sample(9, NO_PEER, new Sfc32(1));
     expect(speakers.map((peer) => peers.nameOf(peer))).toEqual(["b"]);
