@@ -800,10 +800,14 @@ export class HearsayNode<
    * @param buffer overrides the option `eventBuffer`
    * @throws HearsayError `ERR_OPTION`
    */
+  events<Own extends readonly Tenant[] = Tenants>(
+    buffer?: Partial<EventBuffer> & SubscriptionOptions,
+    options?: { readonly isPassive?: boolean },
+  ): AsyncIterableIterator<HearsayEvent<Own> | MissedEvents> & Disposable;
   events(
     buffer: Partial<EventBuffer> & SubscriptionOptions = {},
     options: { readonly isPassive?: boolean } = {},
-  ): AsyncIterableIterator<HearsayEvent | MissedEvents> & Disposable {
+  ): unknown {
     const { isPassive = false } = checkOptions(options, { isPassive: true });
     const { signal, ...sizes } = bufferOf(this.#options.eventBuffer, buffer);
     const limits = { signal, ...checkEventBuffer(sizes) };

@@ -14,7 +14,7 @@ import type {
 import type { MessageEvent } from "../../gossip/messaging/index.ts";
 import type { NeighbourEvent } from "../../gossip/overlay/index.ts";
 import type { ReadyEvent } from "../../gossip/bootstrap/api/readiness.ts";
-import type { NamedEvent } from "../../runtime/driver/protocol-types.ts";
+import type { ProtocolRow } from "../../runtime/driver/protocol-types.ts";
 import type { TroubleEvent } from "../../runtime/events/troubles.ts";
 
 /** A replicated map, set or counter has finished its initial synchronization. */
@@ -29,9 +29,15 @@ export interface MapReadyEvent {
 }
 
 /** An `event` from one of your own protocols, whose name is `tenant`. */
-export type TenantEvent<Tenants extends readonly Tenant[] = readonly Tenant[]> = {
+export interface TenantEvent<Name = string, Event = NodeEvent> {
   readonly type: "tenant";
-} & NamedEvent<Tenants[number]>;
+  readonly tenant: Name;
+  readonly event: Event;
+}
+
+type TenantEventOf<Row> = Row extends [unknown, infer Name, infer Event]
+  ? TenantEvent<Name, Extract<Event, NodeEvent>>
+  : never;
 
 /** Any event of a node, discriminated by `type`. */
 export type HearsayEvent<Tenants extends readonly Tenant[] = readonly Tenant[]> =
@@ -48,7 +54,7 @@ export type HearsayEvent<Tenants extends readonly Tenant[] = readonly Tenant[]> 
   | MapReadyEvent
   | ReadyEvent
   | TroubleEvent
-  | TenantEvent<Tenants>;
+  | TenantEventOf<ProtocolRow<Tenants[number]>>;
 
 const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
   "join",

@@ -135,6 +135,10 @@ test(
     node.on("tenant", (emitted) => {
       if (emitted.tenant === "lookout") expectTypeOf(emitted.event).toEqualTypeOf<Found>();
     });
+    for await (const emitted of node.events({ signal: AbortSignal.abort() })) {
+      if (emitted.type === "tenant")
+        expectTypeOf(emitted.tenant).toEqualTypeOf<"lookout" | "averaging">();
+    }
     expectTypeOf(node).toExtend<HearsayNode>();
 
     const gossip = cluster.createGossip({ name: "g", tenants: (it) => [new Averaging(it)] });

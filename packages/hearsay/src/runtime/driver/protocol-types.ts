@@ -54,7 +54,7 @@ type DeclaredEvent<Effects> = [Effects] extends [undefined]
       : NodeEvent;
 
 /** A row like those of `LibraryProtocol` for each member of the union `T`. */
-type ProtocolRow<T extends Tenant> = T extends unknown
+export type ProtocolRow<T extends Tenant> = T extends unknown
   ? [WrapperRow<T>] extends [never]
     ? [LibraryRow<T>] extends [never]
       ? [T, T["name"], DeclaredEvent<Parameters<T["handle"]>[3]>]
@@ -91,15 +91,6 @@ export type TenantNamed<T extends Tenant, Name extends string> = string extends 
 export type CommandOf<T extends Tenant, Name extends string = string> = AcceptedCommand<
   TenantNamed<T, Name>
 >;
-
-/** For each of the protocols `T`, its name and its events. */
-export type NamedEvent<T extends Tenant, Row = ProtocolRow<T>> = Row extends [
-  unknown,
-  infer Name,
-  infer Event,
-]
-  ? { readonly tenant: Name; readonly event: Extract<Event, NodeEvent> }
-  : never;
 
 /**
  * The events of a node that runs the protocols `T`. They narrow by `type` if every protocol
