@@ -272,9 +272,8 @@ export class FakeNode implements ApiNode {
     return FAKE_STATS;
   }
 
-  events(...[buffer]: Parameters<ApiNode["events"]>): ReturnType<ApiNode["events"]> {
-    return this.emitter.events({ maxEvents: 8, maxBytes: 1 << 20, ...buffer });
-  }
+  readonly events = ((buffer) =>
+    this.emitter.events({ maxEvents: 8, maxBytes: 1 << 20, ...buffer })) as ApiNode["events"];
 }
 
 function realOnly(): never {

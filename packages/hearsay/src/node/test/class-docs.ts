@@ -26,7 +26,7 @@ export function methodsOf(path: string, name: string): DocumentedMethod[] {
     ) ?? [];
   if (body === undefined) throw new Error(`${path} has no class ${name}`);
   const members = body.matchAll(
-    /^ {2}\/\*\*(?<comment>(?:(?!\*\/)[^])*)\*\/\n {2}(?!(?:async |readonly |get |\*)*#|private|protected|constructor)(?:override |async |readonly |abstract |\*)*(?<getter>get )?(?<method>\w+)(?<rest>[^\n]*(?:\n {4}[^\n]*)*)/gm,
+    /^ {2}\/\*\*(?<comment>(?:(?!\*\/)[^])*)\*\/\n {2}(?!(?:async |readonly |get |\*)*#|private|protected|constructor)(?:override |async |readonly |abstract |\*)*(?<getter>get )?(?<method>\w+)(?<rest>[^\n]*(?:\n(?: {4}| {2}>)[^\n]*)*)/gm,
   );
   return Array.from(members, ({ groups = {} }) => {
     const { comment = "", method = "", rest = "", getter } = groups;
