@@ -62,7 +62,7 @@ test("a program that trusts the wall clock fails, and one step of a clock is lef
   const error = await failureOf(lease, { seeds: 200, firstSeed: 1, nodes: [3, 3] });
   expect(error.code).toBe("ERR_TRIAL");
   expect(error.message).toMatch(
-    /^seed \d+, while faults were being injected: n\d has lost its lease\n/u,
+    /^seed \d+, node (n\d), while faults were being injected: \1 has lost its lease\n/u,
   );
   expect(error.faults).toMatch(/^cluster n1..n3 seed=\d+\nclock n\d \+1h\nrun \d+ms\n$/u);
   const again = await runTrial(lease(), error.faults);

@@ -79,7 +79,7 @@ export class TrialError extends HearsayError {
     const why = describeThrown(report.error).message;
     const where = report.node === undefined ? "" : `node ${report.node}, `;
     const lines = faults.trim().split("\n");
-    const message = `seed ${seed}, ${where}${WHERE[report.phase]}: ${why}\nRun it again with runTrial(trial, faults):\n  ${lines.join("\n  ")}`;
+    const message = `seed ${seed}, ${where}${WHERE[report.phase]}: ${why}\nIts timeline shows why. Run it again with runTrial(trial, faults):\n  ${lines.join("\n  ")}`;
     super("ERR_TRIAL", message, { cause: report.error, isMultiline: true });
     this.seed = seed;
     this.faults = faults;
