@@ -4,16 +4,13 @@ import { decodeUtf8, encodeUtf8 } from "hearsay/codec";
 import { Cluster } from "hearsay/sim";
 import { ThreeWayExchange } from "hearsay/state";
 
-const replicas = new Map<string, ThreeWayExchange>();
 const cluster = new Cluster({
   seed: 1,
   network: { latencyMs: [1, 10], loss: 0.1 },
   tenants: ({ name, peers }, { sampler }) => {
     // Versions normally start at a random number. Here they start at 1.
     const config = { versionsBelow: 0 };
-    const replica = new ThreeWayExchange({ name, epoch: 1, peers, sampler, config });
-    replicas.set(name, replica);
-    return [replica];
+    return [new ThreeWayExchange({ name, epoch: 1, peers, sampler, config })];
   },
 });
 const { world } = cluster;
@@ -27,8 +24,8 @@ function set(key: string, value: string) {
 /** Prints how many nodes have each version of the keys of n0. */
 function report(title: string) {
   const counts: Record<string, number> = {};
-  for (const replica of replicas.values()) {
-    const version = `version ${replica.standing("n0")?.version ?? 0}`;
+  for (const name of cluster.live) {
+    const version = `version ${world.tenant(name, "state").standing("n0")?.version ?? 0}`;
     counts[version] = (counts[version] ?? 0) + 1;
   }
   console.log(title, counts);
@@ -46,6 +43,6 @@ report("0.2 s after a third write:");
 world.run(9800);
 report("10 s after the third write:");
 
-for (const { key, value } of replicas.get("n29")?.of("n0", world.now) ?? []) {
+for (const { key, value } of world.tenant("n29", "state").of("n0", world.now)) {
   console.log(`n29 reads ${key} = ${decodeUtf8(value)}`);
 }

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { HandshakeUse } from "../../../hearsay/src/core/codec/index.ts";
 import { NodeMachine } from "../../../hearsay/src/core/composition/index.ts";
 import type {
@@ -76,6 +77,8 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   /** The random source of the current process. */
   #rng: Rng;
   #machine: NodeMachine | undefined;
+  /** The protocols of the latest process. */
+  tenants: readonly Tenant[] = [];
   /** The context of the current tenants. The next field counts the processes that have started. */
   #context: NodeContext | undefined;
   #processId = 0;
@@ -328,6 +331,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
   #make(context: NodeContext): NodeMachine {
     const { name, address, peers } = context;
     const tenants = this.#spec.tenants(context);
+    this.tenants = tenants;
     const envelopeBytes = this.#envelope.overheadBytes;
     const { hasHandshake } = this.#streams;
     const config = this.#spec.config ?? {};

@@ -12,10 +12,12 @@
  * deadline, or a command.
  * @module
  */
+import { tenantNamed } from "../../../hearsay/src/runtime/options/own-tenants.ts";
 import type {
   CommandOf,
   EventOf,
   NameArgument,
+  TenantNamed,
 } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
 import {
   crc32,
@@ -153,6 +155,15 @@ export class World<T extends Tenant = Tenant> {
   ): void;
   command(name: string, tenant: string, command: Command): void {
     this.#node(name).command(tenant, command);
+  }
+
+  /**
+   * Returns a protocol of a node's latest process, so that you can read its state.
+   * @throws HearsayError `ERR_OPTION` for an unknown node or protocol
+   */
+  tenant<Name extends string>(name: string, tenant: NameArgument<T, Name>): TenantNamed<T, Name>;
+  tenant(name: string, tenant: string): unknown {
+    return tenantNamed(this.#node(name).tenants, tenant);
   }
 
   /** Kills a node's process, as `kill -9` does. Its idle streams end with a FIN. */
