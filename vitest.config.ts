@@ -65,6 +65,7 @@ const PROCESSES = [
   "packages/hearsay/src/**/platform/**/*",
   "packages/hearsay/src/runtime/host/*",
   "checks/packages/catalogue",
+  "checks/packages/partitioned-store",
   "checks/promises/{nodes,snapshots}",
 ].map((name) => `${name}.slow.test.ts`);
 

@@ -11,6 +11,7 @@ const files = new Map([
     .filter((file) => file.endsWith(".ts"))
     .map((file) => /** @type {const} */ ([basename(file, ".ts"), file])),
   ["catalogue", "catalogue/start.mjs"],
+  ["partitioned-store", "partitioned-store/start.ts"],
 ]);
 const name = process.argv[2];
 const chosen = files.get(basename(name ?? "", ".ts"));
