@@ -41,7 +41,7 @@ if (name === "a1") {
   await until(async () => (await countHints()) === 0);
   const entry = await node.requestTo<Entry<string>>("c1", "get", "cart");
   console.log(`restarted c1, which has ${entry.value}; no hint is left`);
-  const load = () => [store.load.sum, store.load.count].map(Math.round);
+  const load = () => [store.load.sum, store.load.count].map((value = 0) => Math.round(value));
   await until(() => load()[0] === 3 && load()[1] === 5);
   console.log("load: %d entries on %d nodes", ...load());
   process.exit();
