@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { AntiEntropy, keyedStores } from "../../packages/hearsay/src/entry/anti-entropy.ts";
 import { fileDiscovery } from "../../packages/hearsay/src/entry/discovery.ts";
 import { diagnose, jsonEncoding } from "../../packages/hearsay/src/entry/index.ts";
 import {
@@ -113,6 +114,13 @@ const NODE_METHODS: Calls = {
 const gossipIn = (cluster: VirtualCluster) => cluster.createGossip({ name: "g" });
 
 const OTHER_METHODS: Calls = {
+  "AntiEntropy.open": async (_, options, cluster) => {
+    const node = await cluster.launch({
+      name: unique(),
+      tenants: (context) => [new AntiEntropy({ ...context, make: keyedStores() })],
+    });
+    return node.tenant("antiEntropy").open("x", options);
+  },
   "HearsayNode.counter": (node, options) => Reflect.apply(node.counter, node, ["x", options]),
   "HearsayNode.set": (node, options) => Reflect.apply(node.set, node, ["x", options]),
   "HearsayNode.presence": (node, options) => Reflect.apply(node.presence, node, ["x", options]),
