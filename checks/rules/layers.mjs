@@ -140,6 +140,7 @@ export const library = {
  *     campaign         random faults, and the smallest set that makes a cluster or program fail
  *     deployments      (same layer as campaign) what supervisors do to a program's processes
  *     programs         ordinary programs in virtual time
+ *     timeline         the faults, messages and events of a run, in order
  *     scenario         scenarios written as text or as code
  *     hosted           topics, maps, state, aggregates and detectors of simulated nodes
  *     checkers         invariants that must hold while a cluster runs
@@ -164,6 +165,7 @@ export const simulator = {
     ["checkers"],
     ["hosted"],
     ["scenario"],
+    ["timeline"],
     ["programs"],
     ["campaign", "deployments"],
     ["index.ts"],

@@ -10,7 +10,7 @@ import { HearsayError } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 import { allNodes, ROUND_MS } from "./crowd-protocol.ts";
-import { CrowdTraffic } from "./crowd-traffic.ts";
+import { CrowdTraffic } from "../experiments/crowd/crowd-traffic.ts";
 import type { CrowdProtocol, CrowdSetup, CrowdView } from "./crowd-protocol.ts";
 
 const AGGREGATE = "x";

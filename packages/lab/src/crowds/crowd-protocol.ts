@@ -5,7 +5,7 @@
  */
 import type { PeerId } from "hearsay/kernel";
 import type { Crowd } from "hearsay/sim";
-import type { CrowdTraffic } from "./crowd-traffic.ts";
+import type { CrowdTraffic } from "../experiments/crowd/crowd-traffic.ts";
 
 /**
  * The state of a node. The first three are the states of an epidemic. `alive` is used by protocols

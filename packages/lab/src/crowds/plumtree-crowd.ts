@@ -20,7 +20,7 @@ import { HearsayError, Sfc32 } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 import { FIXED_LINKS, FixedLinks } from "../experiments/crowd/graphs.ts";
-import { CrowdTraffic } from "./crowd-traffic.ts";
+import { CrowdTraffic } from "../experiments/crowd/crowd-traffic.ts";
 import { allNodes, optionsFrom, ROUND_MS } from "./crowd-protocol.ts";
 import type {
   CrowdLink,

@@ -14,7 +14,7 @@ import type { PeerId } from "hearsay/kernel";
 import type { KeyedComparisonOptions } from "hearsay/anti-entropy";
 import type { Crowd } from "hearsay/sim";
 import { Replicas } from "../experiments/anti-entropy/replicas.ts";
-import { CrowdTraffic } from "./crowd-traffic.ts";
+import { CrowdTraffic } from "../experiments/crowd/crowd-traffic.ts";
 import { countsText, allNodes, optionsFrom, ROUND_MS } from "./crowd-protocol.ts";
 import type { CrowdProtocol, CrowdSetup, CrowdView, NodeState } from "./crowd-protocol.ts";
 

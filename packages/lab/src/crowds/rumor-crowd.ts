@@ -12,7 +12,7 @@ import { RumorMongering } from "hearsay/broadcast";
 import { HearsayError } from "hearsay/kernel";
 import type { PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
-import { CrowdTraffic } from "./crowd-traffic.ts";
+import { CrowdTraffic } from "../experiments/crowd/crowd-traffic.ts";
 import { countsText, allNodes, optionsFrom, ROUND_MS } from "./crowd-protocol.ts";
 import type { CrowdProtocol, CrowdSetup, CrowdView, NodeState } from "./crowd-protocol.ts";
 

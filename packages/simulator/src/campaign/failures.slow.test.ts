@@ -28,6 +28,7 @@ test.each<[string, Trial]>([
   ["a timer", { program: ({ name }, platform) => name === "n2" && platform.setTimeout(fail, 9) }],
   [
     "a global timer",
+    // Real time: none, because `globals` makes this timer virtual.
     { globals: true, program: ({ name }) => name === "n2" && setTimeout(fail, 9) },
   ],
   [

@@ -5,7 +5,7 @@
 import { option, optionTable } from "../../../hearsay/src/core/kernel/index.ts";
 import type { OptionRow, OptionTable } from "../../../hearsay/src/core/kernel/index.ts";
 import type { CommonOptions } from "../programs/index.ts";
-import { msOf } from "../programs/times.ts";
+import { msOf } from "../scenario/times.ts";
 
 /** Options of `VirtualDeployment`. */
 export interface DeploymentOptions {

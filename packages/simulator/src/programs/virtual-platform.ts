@@ -5,7 +5,7 @@
 import { later, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import type { EventLoop } from "../world/event-loop.ts";
-import { msOf } from "./times.ts";
+import { msOf } from "../scenario/times.ts";
 
 /** The clocks, timers and random numbers of one simulated process. */
 export class VirtualPlatform {

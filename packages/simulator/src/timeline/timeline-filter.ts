@@ -5,10 +5,10 @@
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import { optionNames } from "../option-tables.ts";
 import type { OptionNames } from "../option-tables.ts";
-import { msOf } from "../programs/times.ts";
+import { msOf } from "../scenario/times.ts";
 import { lineOf } from "./entry.ts";
 import type { Logged, TimelineEntry } from "./entry.ts";
-import { FAULT_TYPES } from "./fault-types.ts";
+import { FAULT_TYPES } from "../world/fault-types.ts";
 import { MEMBERSHIP_EVENTS } from "./timeline-log.ts";
 import type { TimelineLog } from "./timeline-log.ts";
 

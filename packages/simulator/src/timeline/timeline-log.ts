@@ -8,7 +8,7 @@ import type { Address, Instant, NodeEvent } from "../../../hearsay/src/core/kern
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { sentence } from "../cluster/transcript.ts";
 import type { Logged } from "./entry.ts";
-import type { FaultType } from "./fault-types.ts";
+import type { FaultType } from "../world/fault-types.ts";
 import { FieldCopier, truncated } from "./field-copier.ts";
 
 /** The events that a timeline has even without a trace. */

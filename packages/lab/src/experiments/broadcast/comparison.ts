@@ -13,7 +13,7 @@ import { Sfc32 } from "hearsay/kernel";
 import type { Message, PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
 import { CommandError } from "@hearsay/terminal";
-import { CrowdTraffic } from "../../crowds/crowd-traffic.ts";
+import { CrowdTraffic } from "../crowd/crowd-traffic.ts";
 import { summary } from "../../figures/statistics.ts";
 import { anyOf } from "../crowd/crowd-options.ts";
 import { FixedLinks } from "../crowd/graphs.ts";

@@ -51,6 +51,7 @@ export interface JobView {
   readonly failure?: JobFailure | undefined;
 }
 
+/** @internal */
 export interface SingleJobPorts {
   readonly rings: Rings;
   readonly group: Group;
@@ -108,6 +109,7 @@ export class SingleJob {
   #isFinished = false;
   #call: JobCall | undefined;
 
+  /** @internal */
   constructor(
     name: string,
     fn: SingleFunction,

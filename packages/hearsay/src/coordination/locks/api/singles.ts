@@ -33,6 +33,7 @@ export interface JobStats {
  */
 const MAX_SINGLES = 1024;
 
+/** @internal */
 export class Singles implements Subsystem {
   readonly #rings: Rings;
   readonly #jobs = new LazyMap<string, SingleJob>();

@@ -118,7 +118,10 @@ export class Ring {
   #isEnded = false;
   #isClosed = false;
 
-  /** `group` is `undefined` for a ring that is not open, and only names owners. */
+  /**
+   * `group` is `undefined` for a ring that is not open, and only names owners.
+   * @internal
+   */
   constructor(name: string, options: ResolvedRingOptions, rings: RingContext, group?: Group) {
     this.name = name;
     this.options = options;

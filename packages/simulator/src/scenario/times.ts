@@ -3,7 +3,7 @@
  * @module
  */
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import { durationOf } from "../scenario/scenario-tokens.ts";
+import { durationOf } from "./scenario-tokens.ts";
 
 /** @throws HearsayError `ERR_OPTION` */
 export function msOf(time: number | string, option = "time"): number {
