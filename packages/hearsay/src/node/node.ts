@@ -41,6 +41,7 @@ import type { AggregateOptions, AggregateValue } from "../gossip/aggregation/api
 import type { ChannelListener } from "../cluster/channels/api/listener-calls.ts";
 import type { ReliableChannel } from "../cluster/channels/api/reliable-channel.ts";
 import { nameAndOptions } from "../runtime/schemas/defined-calls.ts";
+import { checkMemberName, isPossibleName } from "../runtime/options/member-name.ts";
 import { bufferOf } from "../runtime/options/option-helpers.ts";
 import { DefinedCalls } from "../cluster/requests/api/defined-requests.ts";
 import type { RequestDefinition, ValueDefinition } from "../runtime/schemas/definitions.ts";
@@ -416,11 +417,12 @@ export class HearsayNode<
    * Removes a dead member that will not come back. All nodes then list the member as `left` and
    * stop trying to reach it, and rings and maps stop waiting for it, however long ago it died. If the member
    * is still alive, it refutes the removal and stays. Resolves when the removal is being gossiped.
-   * @throws HearsayError `ERR_UNKNOWN_MEMBER`; `ERR_STATE` if the member is alive
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_OPTION`; `ERR_STATE` if the member is alive
    * @advanced
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
     return this.#life.calls.abortable(async () => {
+      checkMemberName(name);
       const groups = this.#life.subsystems.need("groups");
       const { rosters } = this.#life.subsystems.need("rings");
       try {
@@ -429,6 +431,7 @@ export class HearsayNode<
       } catch (error) {
         // A ring or a map can wait for a member that the failure detector does not know.
         if (!(error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER")) throw error;
+        if (!isPossibleName(name)) throw error;
         const isMissed = this.#life.running?.antiEntropy?.misses(name) === true;
         const found = await Promise.all([groups.dismiss(name), rosters.remove(name, true)]);
         if (isMissed || found.includes(true)) return;
@@ -484,6 +487,7 @@ export class HearsayNode<
    */
   ping(name: string, options: AbortOptions = {}): Promise<PingResult> {
     return this.#life.calls.abortable(() => {
+      checkMemberName(name);
       return this.#life.request<PingResult>("membership", (id) => ({ type: "ping", id, name }));
     }, options);
   }
@@ -497,6 +501,7 @@ export class HearsayNode<
    */
   seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
     return this.#life.calls.abortable(async () => {
+      checkMemberName(name);
       const { membership, memberLists } = this.#life.need();
       const member = membership.member(name);
       if (member === undefined) {
@@ -563,6 +568,9 @@ export class HearsayNode<
    * it.
    */
   metadataOf(member: Pick<MemberView, "tags">): Metadata | undefined {
+    if (typeof member?.tags?.get !== "function") {
+      throw optionError("member", "a member, such as node.member(name)", member);
+    }
     return decodeMetadata(this.#options.metadataCodec, member.tags);
   }
 
@@ -575,6 +583,7 @@ export class HearsayNode<
   send(to: string, payload: Uint8Array, options: SendOptions = {}): Promise<void> {
     return this.#life.calls.abortable(
       async () => {
+        checkMemberName(to);
         const reliable = options.reliable ?? false;
         const { messaging } = this.#life.need();
         const limit = messaging.maxSendBytes(reliable);

@@ -158,7 +158,8 @@ function valueOfKind(spec: OptionSpec, text: string, flag: string): unknown {
   switch (spec.kind) {
     case "word": {
       if (spec.choices?.includes(text) === false) {
-        throw expected(flag, `one of ${spec.choices.join(", ")}`, text);
+        const hint = spec.hint === undefined ? "" : ` (${spec.hint})`;
+        throw expected(flag, `one of ${spec.choices.join(", ")}${hint}`, text);
       }
       return text;
     }

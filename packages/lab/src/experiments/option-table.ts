@@ -25,6 +25,8 @@ export interface OptionSpec<T = unknown> {
   readonly default: T;
   readonly doc: string;
   readonly choices?: readonly string[];
+  /** Follows the choices in the error for an unknown word. */
+  readonly hint?: string;
   /** The values that a command compares if the option is not given. */
   readonly sweep?: readonly T[];
   readonly least?: number;

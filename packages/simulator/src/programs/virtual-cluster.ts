@@ -256,8 +256,8 @@ export class VirtualCluster<
   }
 
   /**
-   * Creates and starts a node, and runs `program` with it. If the program throws, the test's `run`
-   * rejects.
+   * Creates and starts a node, and runs `program` with it. Resolves when the node has started, and
+   * does not wait for the program. If the program throws, the test's `run` rejects.
    */
   async launch<M = Metadata, const T extends readonly Tenant[] = Tenants>(
     options: NodeOptions<M, T>,
@@ -550,6 +550,9 @@ export class VirtualCluster<
    * can still reach every node.
    */
   partition(...groups: readonly (readonly NodeOrName[])[]): void {
+    if (!groups.every((group) => Array.isArray(group))) {
+      throw optionError("groups", 'arrays of nodes, as in partition(["a"], ["b", "c"])', groups);
+    }
     const names = groups.map((group) => group.map((target) => this.#nameOf(target)));
     this.links.partition(names);
   }

@@ -32,7 +32,7 @@ import { addressOfIndex } from "../network/address-book.ts";
 import type { Graph } from "../research/overlay/index.ts";
 import { rngOfSeed } from "../time/seed.ts";
 import { unknownNameError } from "../world/fleet.ts";
-import { channelsOf, checkGraph, OVERLAY, topologyContexts } from "./topology.ts";
+import { channelsOf, checkGraph, makeProtocol, OVERLAY, topologyContexts } from "./topology.ts";
 import type { TopologyContext } from "./topology.ts";
 
 /** Options of `ManualNetwork`. */
@@ -81,7 +81,6 @@ export class ManualNetwork<T extends Tenant = Tenant> {
     if (!Array.isArray(nodes) || nodes.length === 0 || new Set(nodes).size < nodes.length) {
       throw optionError("nodes", "a list of distinct names", nodes);
     }
-    if (typeof protocol !== "function") throw optionError("protocol", "a function", protocol);
     if (topology === undefined) checkInteger("nodes.length", nodes.length, 1, MAX_COMPLETE_NODES);
     else if (checkGraph(topology) !== nodes.length)
       throw optionError("topology", `a graph of ${nodes.length} nodes`, topology.length);
@@ -90,7 +89,7 @@ export class ManualNetwork<T extends Tenant = Tenant> {
     const contextOf = topologyContexts(topology, this.#peers, ids);
     const contexts = ids.map((peer, index) => {
       const context = contextOf(index);
-      const node = { peer, protocol: protocol(context), events: [] };
+      const node = { peer, protocol: makeProtocol(protocol, context), events: [] };
       this.#nodes.set(context.name, node);
       this.#peers.setChannels(peer, channelsOf(node.protocol));
       this.#peers.setRelease(peer, RELEASE);

@@ -28,7 +28,7 @@ import type { NetworkOptions } from "../network/network-options.ts";
 import type { Graph } from "../research/overlay/index.ts";
 import { World } from "../world/world.ts";
 import { FixedOverlay } from "./fixed-overlay.ts";
-import { channelsOf, checkGraph, topologyContexts } from "./topology.ts";
+import { channelsOf, checkGraph, FACTORY, makeProtocol, topologyContexts } from "./topology.ts";
 import type { TopologyContext } from "./topology.ts";
 
 /** Options of `simulateBroadcast`. */
@@ -239,7 +239,7 @@ class BroadcastRun {
     this.world.add(nameOf(index), {
       tenants: ({ peers }) => {
         const context = (this.#contextOf ??= this.#contexts(peers))(index);
-        const tenant = protocol(context);
+        const tenant = makeProtocol(protocol, context);
         peers.setChannels(context.peerOf(index), channelsOf(tenant));
         peers.setRelease(context.peerOf(index), RELEASE);
         if (index === origin) this.#protocolName = tenant.name;
@@ -299,6 +299,13 @@ class LinkCounter implements Tenant {
 }
 
 function resolveSettings(options: BroadcastSimulation): Settings {
+  if (typeof options !== "object" || options === null) {
+    throw optionError(
+      "options",
+      `an object such as { topology: 100, protocol: ${FACTORY} }`,
+      options,
+    );
+  }
   const { seed = 1, protocol, links = false, network = {}, partitions = [], origin = 0 } = options;
   const {
     payload = Uint8Array.of(1),
@@ -312,7 +319,6 @@ function resolveSettings(options: BroadcastSimulation): Settings {
   const nodes = checkTopology(options.topology, links);
   const graph = typeof options.topology === "number" ? undefined : options.topology;
   const last = nodes - 1;
-  if (typeof protocol !== "function") throw optionError("protocol", "a function", protocol);
   if (!isBytes(payload)) throw optionError("payload", "a Uint8Array", payload);
   if (!(roundMs > 0 && roundMs < Infinity))
     throw optionError("roundMs", "a positive time", roundMs);

@@ -84,6 +84,24 @@ export function topologyContexts(
   };
 }
 
+/** An example of the option `protocol`, for error messages. */
+export const FACTORY = "(context) => new RumorMongering(context)";
+
+/** Calls the option `protocol`. @throws HearsayError `ERR_OPTION` if it creates no protocol */
+export function makeProtocol<T extends Tenant>(
+  protocol: (context: TopologyContext) => T,
+  context: TopologyContext,
+): T {
+  const expected = `a function that returns a protocol, such as ${FACTORY}`;
+  if (typeof protocol !== "function") throw optionError("protocol", expected, protocol);
+  if (protocol.prototype?.handle !== undefined) {
+    throw optionError("protocol", expected, `class ${protocol.name}`);
+  }
+  const tenant = protocol(context);
+  if (Array.isArray(tenant?.wire?.messages)) return tenant;
+  throw optionError("protocol", expected, protocol, "This function returned something else");
+}
+
 /** The channels that a node with this protocol announces. */
 export function channelsOf({ wire }: Tenant): ChannelSet {
   return parseChannels([wire.channel ?? "", ...(wire.capabilities ?? [])].join(""));

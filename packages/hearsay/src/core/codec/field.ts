@@ -12,6 +12,7 @@ import {
   addressPort,
   DecodeError,
   formatAddress,
+  optionError,
 } from "../kernel/index.ts";
 import type { Address, DecodeReason, Slab } from "../kernel/index.ts";
 import * as read from "./msgpack-read.ts";
@@ -99,6 +100,7 @@ export function float64(): Field<number> {
  * check the length earlier.
  */
 export function text<T extends string = string>(maxBytes: number): Field<T> {
+  checkLimit("maxBytes", maxBytes);
   return {
     zero: "" as T,
     mandatory: false,
@@ -116,6 +118,7 @@ export function text<T extends string = string>(maxBytes: number): Field<T> {
  *   same time
  */
 export function bytes(maxBytes: number, slab?: Slab): Field<Uint8Array | undefined> {
+  checkLimit("maxBytes", maxBytes);
   return {
     zero: undefined,
     mandatory: false,
@@ -242,6 +245,9 @@ export function mapOf<T>(
   maxEntries: number,
   maxBytes: number,
 ): Field<ReadonlyMap<string, T>> {
+  checkField("entry", entry);
+  checkLimit("maxEntries", maxEntries);
+  checkLimit("maxBytes", maxBytes);
   return {
     zero: new Map<string, T>(),
     mandatory: false,
@@ -271,6 +277,8 @@ export function mapOf<T>(
 
 /** Up to `maxCount` values of one kind. */
 export function list<T>(item: Field<T>, maxCount: number): Field<readonly T[]> {
+  checkField("item", item);
+  checkLimit("maxCount", maxCount);
   return {
     zero: [],
     mandatory: false,
@@ -296,6 +304,7 @@ export function list<T>(item: Field<T>, maxCount: number): Field<readonly T[]> {
 
 /** A value that may be missing: `undefined` is msgpack's nil. */
 export function optional<T>(field: Field<T>): Field<T | undefined> {
+  checkField("field", field);
   return {
     zero: undefined,
     mandatory: false,
@@ -307,6 +316,18 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
     sizeOf: (value) => (value === undefined ? 1 : field.sizeOf(value)),
     isEmpty: (value) => value === undefined,
   };
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkField(name: string, field: Field<unknown>): void {
+  if (typeof field?.read === "function") return;
+  const received = typeof field === "function" ? "a function" : field;
+  throw optionError(name, "a field, such as text(64) or uint32()", received);
+}
+
+function checkLimit(name: string, limit: number): void {
+  if (typeof limit === "number" && limit >= 0) return;
+  throw optionError(name, "a limit of 0 or more, such as 64", limit);
 }
 
 /** A shared empty byte array. */

@@ -7,13 +7,13 @@
  *
  * @module
  */
-import { invariant, wiring } from "../kernel/index.ts";
+import { checkInteger, invariant, optionError, wiring } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import type { Field } from "./field.ts";
 import { lazily } from "./lazy-field.ts";
 import { Reader } from "./reader.ts";
-import { namedSlots, RecordField, slots, StructField } from "./struct.ts";
+import { checkTable, namedSlots, RecordField, slots, StructField } from "./struct.ts";
 import type { RecordTable, StructTable } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { Writer } from "./writer.ts";
@@ -71,6 +71,7 @@ export type FastBody<M> = Pick<Field<M>, "read" | "write" | "sizeOf">;
  * Defines a tenant's message, which is sent inside memberlist's user message. Add new fields at the
  * end of `fields`: older nodes skip unknown fields, and missing fields decode to zero values.
  * @param fast creates a hand-written codec that replaces the table
+ * @throws HearsayError `ERR_OPTION`
  */
 export function channelMessage<M extends Message>(
   channel: Channel,
@@ -83,7 +84,10 @@ export function channelMessage<M extends Message>(
    */
   added = 0,
 ): WireMessage<M> {
-  invariant(kind >= 0 && kind <= 0xff, `kind of ${type} must be one byte, got ${kind}`);
+  if (typeof channel !== "string")
+    throw optionError("channel", 'a channel, such as channel("q")', channel);
+  checkInteger("kind", kind, 0, 0xff);
+  checkTable(fields);
   const prefix = [TYPE_BYTE.user, channel.charCodeAt(0), kind];
   const table = lazily(() => new RecordField<M>(type, slots(fields), added));
   return new TableMessage<M>(type, prefix, fast === undefined ? table : fast(table));

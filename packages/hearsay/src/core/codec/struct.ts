@@ -9,8 +9,8 @@
  * can therefore be appended to a record.
  * @module
  */
-import { DecodeError, invariant } from "../kernel/index.ts";
-import { NO_BYTES } from "./field.ts";
+import { DecodeError, invariant, optionError } from "../kernel/index.ts";
+import { checkField, NO_BYTES } from "./field.ts";
 import type { Field } from "./field.ts";
 import { lazily } from "./lazy-field.ts";
 import * as read from "./msgpack-read.ts";
@@ -53,6 +53,7 @@ export function struct<T extends object>(table: StructTable<T>): Field<T> {
  * @param added trailing fields that later versions added, which are omitted when empty
  */
 export function record<T extends object>(table: RecordTable<T>, added = 0): Field<T> {
+  checkTable(table);
   return lazily(() => new RecordField<T>(undefined, slots(table), added));
 }
 
@@ -72,6 +73,14 @@ const MAX_FIELDS = 31;
 
 /** The maximum number of entries of a received struct. Memberlist's structs have fewer than ten. */
 export const MAX_STRUCT_ENTRIES = 1024;
+
+/** Tables are compiled on first use, which is too late to report a mistake. */
+export function checkTable(table: object): void {
+  if (typeof table !== "object" || table === null) {
+    throw optionError("fields", "an object such as { key: text(64) }", table);
+  }
+  for (const [property, field] of Object.entries(table)) checkField(property, field);
+}
 
 export function slots<T>(table: RecordTable<T>): Slot[] {
   const fields = table as Readonly<Record<string, Field<unknown>>>;

@@ -2,6 +2,7 @@
  * Parses a recording, and checks every line.
  * @module
  */
+import { optionError } from "../kernel/index.ts";
 import {
   checksumOf,
   OLDEST_READABLE_VERSION,
@@ -32,6 +33,10 @@ const SHOWN_CHARS = 40;
  * @throws RecordingError at the first invalid line
  */
 export function readRecording(text: string): Recording {
+  if (typeof text !== "string") {
+    const received = ArrayBuffer.isView(text) ? "bytes" : text;
+    throw optionError("text", 'a string, such as readFileSync(file, "utf8")', received);
+  }
   const lines = text.split("\n");
   // The text after the last line ending is empty, or an incomplete line.
   const rest = lines.pop() as string;

@@ -16,6 +16,7 @@ import {
   MAP_CALL_MS,
   NEVER,
   NO_PEER,
+  optionError,
 } from "../../core/kernel/index.ts";
 import type { Address, Instant, Peers, Rng, TenantEffects } from "../../core/kernel/index.ts";
 import type { ContactMessage, ProbeReply } from "./probes.ts";
@@ -254,4 +255,12 @@ export class Contacts {
 
 export function hasName(contact: Contact): contact is PeerEntry {
   return contact.name !== undefined;
+}
+
+/** A context has no such `self`, so an overlay cannot be made from a context alone. */
+export function checkSelf(self: PeerEntry): void {
+  if (typeof self?.name === "string" && typeof self.address === "string") return;
+  const remedy =
+    "On a node, pass { ...context, self: { name: context.name, address: context.address } }";
+  throw optionError("self", "this node's name and address", self, remedy);
 }

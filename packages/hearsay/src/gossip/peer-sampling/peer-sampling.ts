@@ -51,7 +51,7 @@ import type {
   TenantWire,
 } from "../../core/kernel/index.ts";
 import type { ProbeReply } from "../overlay/probes.ts";
-import { Contacts, hasName } from "../overlay/contacts.ts";
+import { checkSelf, Contacts, hasName } from "../overlay/contacts.ts";
 import type { Contact, RememberedPeer } from "../overlay/contacts.ts";
 import { entryOf } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
@@ -152,6 +152,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
       rejoinMs: true,
       isGone: true,
     });
+    checkSelf(self);
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);

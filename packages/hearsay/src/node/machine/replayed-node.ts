@@ -34,6 +34,9 @@ export function replayNode<Metadata = unknown>(
   tenants: (context: TenantContext<Metadata>) => readonly Tenant[] = () => [],
   metadataCodec: MetadataCodec<Metadata> = jsonCodec(),
 ): ReplayedHearsayNode {
+  if (recording?.head === undefined) {
+    throw optionError("recording", "the result of readRecording(text)", typeof recording);
+  }
   if (typeof tenants !== "function") {
     throw optionError("tenants", "a function that returns an array of protocols", tenants);
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cellsOf } from "../arguments.ts";
+import { cellsOf, parameterOptions } from "../arguments.ts";
 import { experimentPlots } from "../experiment-plots.ts";
 import { cellName } from "../experiment-report.ts";
 import type { Experiment } from "../experiment.ts";
@@ -54,6 +54,17 @@ test("a broadcast that reaches nobody has no latency", () => {
 
 test("a payload that a protocol refuses is an error with a remedy", () => {
   expect(() => measure("mail", { payloadBytes: 5000 })).toThrow("lower --payload-bytes");
+});
+
+test("crashes that leave no receiver are refused", () => {
+  const cells = (killShare: number) => cellsOf(experiment, { protocol: "mail", n: 10, killShare });
+  expect(cells(0.8)).toHaveLength(1);
+  for (const share of [0.9, 1]) expect(() => cells(share)).toThrow("--kill-share: expected");
+});
+
+test("--protocol sir names the protocol that is SIR", () => {
+  const option = parameterOptions(experiment).find(({ long }) => long === "--protocol");
+  expect(() => option?.parseArg?.("sir", undefined)).toThrow("SIR is rumor");
 });
 
 test("an option multiplies only the protocols that have it", () => {

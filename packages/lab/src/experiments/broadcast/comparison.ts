@@ -12,7 +12,7 @@ import { randomRegular, shuffle } from "hearsay/internal";
 import { Sfc32 } from "hearsay/kernel";
 import type { Message, PeerId } from "hearsay/kernel";
 import { Crowd } from "hearsay/sim";
-import { CommandError } from "@hearsay/terminal";
+import { CommandError, expected } from "@hearsay/terminal";
 import { CrowdTraffic } from "../crowd/crowd-traffic.ts";
 import { summary } from "../../figures/statistics.ts";
 import { anyOf } from "../crowd/crowd-options.ts";
@@ -38,6 +38,7 @@ const OPTIONS = {
       [...NAMES, ...NAMES.map((name) => name + REPAIR)],
       "the broadcast: push, pull and pushpull never stop (SI), a rumor does (SIR), and +repair adds anti-entropy",
     ),
+    hint: "SIR is rumor; SI is push, pull or pushpull",
     sweep: NAMES.flatMap((name) => (name === "mail" ? [name, name + REPAIR] : [name])),
   },
   n: whole(1000, "nodes", { least: 2, most: 1_000_000 }),
@@ -77,7 +78,13 @@ export const COMPARISON = experiment(OPTIONS, {
     option === "repairMs"
       ? !protocol.endsWith(REPAIR)
       : option in CONTENDER_OPTIONS && !(option in contenderOf(protocol).options),
-  check: (parameters) => new Comparison({ ...parameters, n: Math.min(parameters.n, FEW) }, 1),
+  check: (parameters) => {
+    const { n, killShare } = parameters;
+    if (Math.round(killShare * n) > n - 2) {
+      throw expected("--kill-share", "a share that leaves a publisher and a receiver", killShare);
+    }
+    return new Comparison({ ...parameters, n: Math.min(n, FEW) }, 1);
+  },
   run: (parameters, seed) => new Comparison(parameters, seed).run(),
 });
 

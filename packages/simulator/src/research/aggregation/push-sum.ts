@@ -21,6 +21,7 @@ import {
   later,
   NEVER,
   NO_PEER,
+  optionError,
   restoreState,
   saveState,
 } from "../../../../hearsay/src/core/kernel/index.ts";
@@ -110,6 +111,9 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
       sampler,
       config,
     } = checkParts(options, { aggregate: true, value: true, weight: true, config: true });
+    const remedy = 'On a node, pass { ...context, aggregate: "load", value: 1 }';
+    if (typeof aggregate !== "string") throw optionError("aggregate", "a name", aggregate, remedy);
+    if (!isValue(value)) throw optionError("value", "a finite number", value, remedy);
     this.#aggregate = aggregate;
     this.value = value;
     this.#initialWeight = weight;

@@ -26,6 +26,7 @@ import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerDependencies } from "./handlers.ts";
 import { RequestError } from "./request-error.ts";
+import { checkMemberName } from "../../../runtime/options/member-name.ts";
 import { checkShortText, REQUEST_OPTIONS } from "../../../runtime/options/request-options.ts";
 import type { RequestHandler, RequestOptions } from "../../../runtime/options/request-options.ts";
 import { decodeValue, encodeArgument } from "./request-value.ts";
@@ -289,6 +290,7 @@ export class NodeRequests implements Subsystem {
   }
 
   #toMember(to: string, handler: string, value: unknown, options: RequestOptions): PreparedRequest {
+    checkMemberName(to);
     const { timeoutMs, retry, signal } = REQUEST_OPTIONS.resolve(options);
     checkShortText("name", handler, MAX_HANDLER_BYTES);
     const { payload, isJson } = encodeArgument(value, this.#dependencies.maxValueBytes());

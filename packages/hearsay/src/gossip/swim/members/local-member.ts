@@ -132,11 +132,11 @@ export function checkName(name: string, maxBytes: number): string {
 }
 
 /** Checks a node's first incarnation. @throws HearsayError `ERR_OPTION` */
-export function checkIncarnation(incarnation: Incarnation): Incarnation {
+export function checkIncarnation(incarnation: number): Incarnation {
   if (!Number.isInteger(incarnation) || incarnation < 1 || incarnation > LAST_INCARNATION) {
     throw optionError("firstIncarnation", `a whole number in 1..${LAST_INCARNATION}`, incarnation);
   }
-  return incarnation;
+  return incarnation as Incarnation;
 }
 
 /**
