@@ -70,6 +70,7 @@ export class ScriptedRingNode {
       self: "a",
       groups: this.groups,
       database,
+      buffer: { maxEvents: 1024, maxBytes: 1 << 20 },
       rng: { below: () => 4 },
       membership: { suspicionMult: 4, probeIntervalMs: 1000 },
       requests: () => ({ handlers: new Set() }),
