@@ -101,6 +101,11 @@ export class Presence<Meta = unknown> {
    */
   track(key: string, meta?: Meta, options?: SubscriptionOptions): Tracked<Meta> {
     checkShortText("key", key, MAX_PRESENCE_KEY_BYTES);
+    const misplaced = (meta as SubscriptionOptions | null | undefined)?.signal;
+    if (typeof misplaced?.addEventListener === "function") {
+      const message = "meta: the options come third: call track(key, undefined, { signal })";
+      throw new HearsayError("ERR_OPTION", message, { option: "meta" });
+    }
     const text = textOf(meta);
     let ref: number | undefined;
     const untrack = this.#node.subscriptions.add(signalOf(options), () => {
@@ -132,8 +137,12 @@ export class Presence<Meta = unknown> {
     return this.#node.table.keys(this.room, after);
   }
 
-  /** Returns the entry of one key, or `undefined` if the key is absent. */
+  /**
+   * Returns the entry of one key, or `undefined` if the key is absent.
+   * @throws HearsayError `ERR_OPTION`
+   */
   get(key: string): Present<Meta> | undefined {
+    if (typeof key !== "string") throw optionError("key", "a string", key);
     const entries = this.#node.table.entries(this.room, key);
     return entries.size === 0 ? undefined : presentOf(key, entries);
   }
