@@ -981,8 +981,9 @@ export class HearsayNode<
   /**
    * Calls `handler` for the messages of a topic, until you call the returned function. The node
    * opens the topic, and releases it after its last subscription, so names can be made at run time.
-   * The options and the `close()` of a handle from `topic` do not affect the subscription.
-   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open
+   * The subscription shares only the history with a handle from `topic`.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open; `ERR_STATE`
+   *   if the node is closed
    */
   subscribe<T = unknown>(
     name: string | ValueDefinition<"topic", T>,

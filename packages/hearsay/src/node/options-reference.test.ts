@@ -175,6 +175,18 @@ const GROUPS: readonly Group[] = [
   },
   { title: "serf", from: [["gossip/serf/api/serf-options.ts", "SerfOptions"]] },
   {
+    title: "node.subscribe(name, handler, options)",
+    from: [
+      ["gossip/topic/api/open-topics.ts", "NodeSubscribeOptions"],
+      ["gossip/topic/api/topic.ts", "SubscribeOptions"],
+      ["runtime/events/subscriptions.ts", "SubscriptionOptions"],
+    ],
+  },
+  {
+    title: "node.publish(name, value, options)",
+    from: [["gossip/topic/api/open-topics.ts", "NodePublishOptions"]],
+  },
+  {
     title: "node.topic(name, options)",
     from: [["gossip/topic/api/topic-options.ts", "TopicOptions"]],
   },

@@ -53,6 +53,8 @@ interface IteratorLimits<E> extends EventBuffer, SubscriptionOptions {
    * an event that arrives before a waiting reader has had a chance to run.
    */
   readonly isHistory?: (event: E) => boolean;
+  /** Identifies events that this reader does not get. */
+  readonly skips?: ((event: E) => boolean) | undefined;
   /** Replaces `maxEvents` and `maxBytes`, for a reader that slows the source of its events. */
   readonly backlog?: Backlog;
 }
@@ -341,6 +343,7 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
    * Returns how many events were dropped because the buffer was full, which may include this event.
    */
   push(event: E, bytes: number): number {
+    if (this.#limits.skips?.(event) === true) return 0;
     const reader = this.#waiting.shift();
     if (reader !== undefined) {
       if (this.#limits.isHistory !== undefined && !this.#isWaking) {

@@ -315,6 +315,7 @@ export class Topics implements Subsystem, TopicOwner {
   #begin(topic: Topic): void {
     this.#unopenedCounts.delete(topic.name);
     topic.begin();
+    topic.shareHistory(this.receivers(topic.name));
     this.reconsider(topic.name);
     const node = this.host.running as TopicNode | undefined;
     if (topic.options.delivery !== "flood") return;

@@ -21,7 +21,10 @@ function play(kind: Kind, size: number, scene: Scene): Promise<void> {
       cluster[kind as "createNode"]({ name: `n${i}`, seeds: ["n0"] }),
     );
     for (const node of nodes) {
-      node.on("trouble", ({ error }) => troubles.push(error.message));
+      node.on("trouble", ({ error }) => {
+        // A partition cuts a gossip node off from its seed.
+        if (error.code !== "ERR_JOIN") troubles.push(error.message);
+      });
       await node.start();
       await node.ready();
     }
@@ -187,6 +190,94 @@ describe.each<Kind>(["createNode", "createGossip"])("with %s", (kind) => {
       expect(got).toEqual(range(20));
     }));
 
+  test.for([true, false])(
+    "a replacement gets what was published in between: history %s",
+    (history) =>
+      play(kind, 1, async (cluster, a) => {
+        const got: unknown[] = [];
+        await a.publish("room", "old");
+        await cluster.sleep("2s");
+        const off = a.subscribe("room", into(got), { history });
+        await a.publish("room", "before");
+        off();
+        void a.publish("room", "between");
+        a.subscribe("room", into(got), { history });
+        await a.publish("room", "after");
+        expect(got).toEqual([...(history ? ["old"] : []), "before", "between", "after"]);
+      }),
+  );
+
+  test("each subscription without history starts at its own time, also in a partition", () =>
+    play(kind, 2, async (cluster, a, b) => {
+      const join = (): unknown[][] => {
+        const got: [unknown[], unknown[], unknown[]] = [[], [], []];
+        const handle = b.topic("room", { history: false });
+        b.subscribe("room", into(got[0]), { history: false });
+        handle.subscribe(into(got[1]));
+        void (async () => {
+          for await (const item of handle) got[2].push("value" in item ? item.value : item);
+        })();
+        return got;
+      };
+      const first = join();
+      await cluster.sleep("2s");
+      cluster.partition([a.name], [b.name]);
+      await a.publish("room", "old");
+      await cluster.sleep("20s");
+      const second = join();
+      await a.publish("room", "new");
+      cluster.repair();
+      await cluster.sleep("80s");
+      for (const got of first) expect(got.toSorted()).toEqual(["new", "old"]);
+      for (const got of second) expect(got).toEqual(["new"]);
+    }));
+
+  const skip = { history: false };
+  type Earlier = (node: HearsayNode, wait: (ms: number) => Promise<void>) => unknown;
+  test.for<[string, boolean, Earlier]>([
+    ["an unused handle", true, (a, wait) => (a.topic("room"), wait(2000))],
+    ["a handle that only publishes", true, (a) => a.topic("room", skip).publish("n0")],
+    ["a handle that is unused for 31 s", false, (a, wait) => (a.topic("room"), wait(31_000))],
+    ["a handle without history", false, (a, wait) => (a.topic("room", skip), wait(2000))],
+    [
+      "a handle that has closed unused",
+      false,
+      (a, wait) => (a.topic("room"), wait(2000).then(() => a.topic("room").close())),
+    ],
+    ["a subscriber", false, (a, wait) => (a.subscribe("room", noop, skip), wait(2000))],
+    ["a subscriber in the same tick", true, (a) => void a.subscribe("room", noop, skip)],
+    [
+      "a subscriber that has left",
+      false,
+      (a, wait) =>
+        wait(2000)
+          .then(a.subscribe("room", noop, skip))
+          .then(() => wait(2000)),
+    ],
+    [
+      "an unused handle and a subscriber that has left",
+      false,
+      (a, wait) => (
+        a.topic("room"),
+        wait(2000)
+          .then(a.subscribe("room", noop))
+          .then(() => wait(2000))
+      ),
+    ],
+  ])("only the first subscriber gets the history: after %s, it is %s", ([, isFirst, earlier]) =>
+    play(kind, 2, async (cluster, a, b) => {
+      const got: unknown[] = [];
+      for (const node of [a, b]) await node.publish("room", node.name);
+      await cluster.sleep("5s");
+      const pending = earlier(a, (ms) => cluster.sleep(ms));
+      if (pending !== undefined) await pending;
+      a.subscribe("room", into(got));
+      await cluster.sleep("2s");
+      expect(new Set(got)).toEqual(new Set(isFirst ? ["n0", "n1"] : []));
+      expect(got.filter((value) => value === "n1")).toHaveLength(isFirst ? 1 : 0);
+    }),
+  );
+
   test("close() delivers what was published, in order, also behind a slow schema", () =>
     play(kind, 2, async (cluster, a, b) => {
       const got: unknown[] = [];
@@ -199,6 +290,9 @@ describe.each<Kind>(["createNode", "createGossip"])("with %s", (kind) => {
       }
       await a.close();
       expect(got).toEqual(range(3));
+      expect(() => a.subscribe("room", noop)).toThrow(
+        expect.objectContaining({ code: "ERR_STATE" }),
+      );
       await expect(a.publish("room", 3)).rejects.toMatchObject({ code: "ERR_STATE" });
     }));
 
@@ -223,6 +317,7 @@ describe.each<Kind>(["createNode", "createGossip"])("with %s", (kind) => {
     play(kind, 1, async (_, a) => {
       const refusal = expect.objectContaining({ code: "ERR_OPTION" });
       expect(() => a.subscribe("", noop)).toThrow(refusal);
+      expect(() => a.subscribe("\uD800", noop)).toThrow(/topic: .*surrogate/u);
       expect(() => a.subscribe("room", undefined as never)).toThrow(refusal);
       expect(() => a.subscribe("room", noop, { history: 1 as never })).toThrow(refusal);
       if (kind === "createNode") expect(a.topics()).toEqual([]);
@@ -252,6 +347,26 @@ test("a node that only publishes, or has left a room, receives none of its traff
     off();
     await cluster.sleep("1s");
     expect(await received()).toEqual([0, 0]);
+  }));
+
+test("a gossip node's second subscription skips what has waited for its paused process", () =>
+  play("createGossip", 2, async (cluster, a, b) => {
+    const got: [unknown[], unknown[]] = [[], []];
+    b.subscribe("room", into(got[0]), { history: false });
+    await cluster.sleep("2s");
+    cluster.pause(b.name, "3s");
+    await a.publish("room", "old");
+    await cluster.sleep("3s");
+    b.subscribe("room", into(got[1]), { history: false });
+    await cluster.sleep("20s");
+    expect(got).toEqual([["old"], []]);
+  }));
+
+test("a presence room refuses options in place of meta, and a key that is no string", () =>
+  play("createNode", 1, async (_, a) => {
+    const { signal } = new AbortController();
+    expect(() => a.presence("room").track("ann", { signal })).toThrow("the options come third");
+    expect(() => a.presence("room").get(1 as never)).toThrow("key: expected a string");
   }));
 
 test("thousands of rooms leave no topic open, and no subscription on other members", () =>

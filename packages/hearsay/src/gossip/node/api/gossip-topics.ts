@@ -10,7 +10,7 @@ import type { ClusterClock } from "../../reliable-broadcast/cluster-clock.ts";
 import type { TopicStart } from "../../reliable-broadcast/doubtful-copies.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { earliestStart, OpenTopics } from "../../topic/api/open-topics.ts";
+import { OpenTopics } from "../../topic/api/open-topics.ts";
 import type { TopicOptions } from "../../topic/api/topic-options.ts";
 import type { OwnMessage, Topic, TopicOwner } from "../../topic/api/topic.ts";
 import type { RunningGossip } from "./running-gossip.ts";
@@ -30,7 +30,7 @@ export class GossipTopics {
   missed = 0;
   readonly opened: OpenTopics;
   readonly #owner: TopicOwner;
-  /** The starts of the open topics that want no history. */
+  /** For each topic, the start of its latest subscription without history. */
   readonly #starts = new LazyMap<string, TopicStart>();
   #clock: ClusterClock | undefined;
   #unread: UnreadMessages | undefined;
@@ -54,12 +54,11 @@ export class GossipTopics {
         },
       );
     const receivers = (name: string): readonly Topic[] => this.opened.receivers(name);
-    this.#owner = { ...owner, reconsider: noop, closeTopic, ownHistory, receivers };
+    const onStart = (name: string): void => this.#noteStart(name);
+    this.#owner = { ...owner, reconsider: noop, onStart, closeTopic, ownHistory, receivers };
     this.opened = new OpenTopics(this.#owner, {
       begin: (topic) => this.#begin(topic),
-      markRead: ({ name, options }) => {
-        if (options.history) this.#unread?.markRead(name);
-      },
+      markRead: ({ name }) => this.#unread?.markRead(name),
       onRemoved: (name) => this.#noteStart(name),
     });
   }
@@ -102,8 +101,9 @@ export class GossipTopics {
   }
 
   #noteStart(name: string): void {
-    const since = earliestStart(this.opened.receivers(name));
-    if (since === undefined || this.#clock === undefined) this.#starts.delete(name);
+    const receivers = this.opened.receivers(name).filter(({ options }) => !options.history);
+    const since = Math.max(...receivers.map(({ latestStart }) => latestStart));
+    if (receivers.length === 0 || this.#clock === undefined) this.#starts.delete(name);
     else this.#starts.set(name, { at: since, stamp: this.#clock.stampAt(since) });
   }
 

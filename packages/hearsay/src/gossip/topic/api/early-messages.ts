@@ -29,19 +29,21 @@ interface Owner {
 const USAGE = /* @__PURE__ */ new WeakMap<Owner, number>();
 
 /** A held message, or a held report of lost messages. */
-interface Entry {
+interface Entry<Topic> {
   readonly origin: string;
   readonly count: number;
   readonly isHistory: boolean;
-  readonly deliver: (payload: Uint8Array) => void;
+  readonly deliver: (to: Topic, payload: Uint8Array) => void;
 }
 
-export class EarlyMessages {
+export class EarlyMessages<Topic> {
   /** The number of dropped messages, by publisher. */
   readonly dropped: Map<string, number> = new Map();
   readonly #owner: Owner;
   readonly #openedAt: Instant;
-  #held: [Entry, Uint8Array][] = [];
+  #held: [Entry<Topic>, Uint8Array][] = [];
+  /** The number of held messages that another subscriber on this node has had. */
+  #read = 0;
   #bytes = 0;
   #cancelTimer: (() => void) | undefined;
 
@@ -54,7 +56,7 @@ export class EarlyMessages {
     return this.#openedAt + MAX_EARLY_MS - this.#owner.clock.now();
   }
 
-  hold(entry: Entry, payload: Uint8Array = new Uint8Array()): void {
+  hold(entry: Entry<Topic>, payload: Uint8Array = new Uint8Array()): void {
     const { remainingMs } = this;
     if (remainingMs < 0) return entry.isHistory ? this.#drop(entry) : undefined;
     const bytes = ENTRY_BYTES + payload.length;
@@ -67,17 +69,27 @@ export class EarlyMessages {
     });
   }
 
+  markRead(): void {
+    this.#read = this.#held.length;
+  }
+
+  /** Returns the messages that were held after the last `markRead`. */
+  unread(): [Entry<Topic>, Uint8Array][] {
+    return this.#held.slice(this.#read);
+  }
+
   /** Removes and returns the held messages, in the order of their arrival. */
-  take(): [Entry, Uint8Array][] {
+  take(): [Entry<Topic>, Uint8Array][] {
     const held = this.#held;
     this.#held = [];
+    this.#read = 0;
     this.#charge(-this.#bytes);
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     return held;
   }
 
-  #drop({ origin, count }: Entry): void {
+  #drop({ origin, count }: Entry<Topic>): void {
     this.dropped.set(origin, (this.dropped.get(origin) ?? 0) + count);
   }
 

@@ -7,17 +7,20 @@
  *     publishing     for `node.publish`, until it is idle; it never receives
  *
  * Invariant: users of a name share only the node's subscription, which lasts while one of the
- * receivers wants it. No user's options or `close()` therefore affect another user.
+ * receivers wants it, and the history, which the first subscriber gets or skips. Otherwise no user's
+ * options or `close()` affect another user.
  * @module
  */
 import {
   callOptionTable,
   checkOptions,
+  HearsayError,
   LazyMap,
   LazySet,
   optionError,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions, OptionTable } from "../../../core/kernel/index.ts";
+import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import { Subscriptions } from "../../../runtime/events/subscriptions.ts";
 import type { Unsubscribe } from "../../../runtime/events/subscriptions.ts";
@@ -38,11 +41,23 @@ import { SUBSCRIBE_OPTIONS, Topic } from "./topic.ts";
 import type { SubscribeOptions, TopicMessage, TopicOwner, TopicView } from "./topic.ts";
 
 /** Options of `node.subscribe`. */
-export interface NodeSubscribeOptions<T>
-  extends SubscribeOptions, Pick<TopicOptions<T>, "encoding" | "history"> {}
+export interface NodeSubscribeOptions<T> extends SubscribeOptions {
+  /** Converts bytes to a value, as for a handle. @default JSON */
+  readonly encoding?: TopicEncoding<T>;
+  /**
+   * Whether the topic's first subscriber on this node gets earlier messages.
+   * @default true
+   */
+  readonly history?: boolean;
+}
 
 /** Options of `node.publish`. */
-export type NodePublishOptions<T> = AbortOptions & Pick<TopicOptions<T>, "encoding">;
+export interface NodePublishOptions<T> {
+  /** Converts the value to bytes, as for a handle. @default JSON */
+  readonly encoding?: TopicEncoding<T>;
+  /** Cancels the wait. The value may still be published. @default none */
+  readonly signal?: AbortOptions["signal"];
+}
 
 const { encoding: ENCODING, history: HISTORY } = TOPIC_OPTIONS.rows;
 
@@ -88,6 +103,8 @@ interface Row {
    * publishes, until all receivers have the current message.
    */
   order: Emitter<Delivery> | undefined;
+  /** Whether the code that opened the name still runs. Until it yields, no history is skipped. */
+  isNew: boolean;
 }
 
 export class OpenTopics {
@@ -167,7 +184,7 @@ export class OpenTopics {
     return topic;
   }
 
-  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
   subscribe<T>(
     named: string | ValueDefinition<"topic", T>,
     handler: (message: TopicMessage<T>) => void,
@@ -177,6 +194,7 @@ export class OpenTopics {
     checkTopicName(name);
     if (typeof handler !== "function") throw optionError("handler", "a function", handler);
     const { encoding, history, onMissed, signal } = SUBSCRIBING.resolve(options as Subscribing);
+    if (this.#endReason !== undefined) throw new HearsayError("ERR_STATE", this.#endReason);
     return this.#subscriptions.add(signal, () => {
       const handle = this.handle(name);
       const fits = (one: Topic): boolean =>
@@ -236,8 +254,10 @@ export class OpenTopics {
 
   #add(name: string, options: ResolvedTopicOptions<unknown>, isHandle: boolean): Topic {
     if (!this.#rows.has(name)) checkTopicCount(this.#rows.size, this.#owner.calls);
-    const row = this.#rows.get(name) ?? { handle: undefined, receivers: NONE, order: undefined };
-    const reader = row.receivers.find((one) => one.hasSubscribers);
+    const row = this.#rows.get(name) ?? newRow();
+    const reader = row.receivers.find(
+      (one) => (one.hasSubscribers || one.discardsHistory) && (one.options.history || !row.isNew),
+    );
     if (reader !== undefined) this.#markRead(reader);
     if (row.receivers.length > 0) row.order ??= this.#makeOrder();
     const topic = new Topic(name, options, this.#owner);
@@ -262,7 +282,7 @@ export class OpenTopics {
     const row = this.#rows.get(name) as Row;
     row.receivers = row.receivers.filter((one) => one !== topic);
     if (row.receivers.length === 0) this.#rows.delete(name);
-    if (topic.hasSubscribed) this.#markRead(topic);
+    if (topic.hasSubscribed || (topic.discardsHistory && !row.isNew)) this.#markRead(topic);
     this.#node.onRemoved(name);
   }
 
@@ -320,6 +340,12 @@ export class OpenTopics {
       if (this.#publishing.size > 0) this.#sweepLater();
     });
   }
+}
+
+function newRow(): Row {
+  const row: Row = { handle: undefined, receivers: NONE, order: undefined, isNew: true };
+  void Promise.resolve().then(() => (row.isNew = false));
+  return row;
 }
 
 /** Returns the time from which the receivers want messages, unless one of them wants the history. */

@@ -122,6 +122,7 @@ export function checkSameOptions<T>(
 export function checkTopicName(name: unknown): void {
   const expected = `a string of 1 to ${MAX_TOPIC_BYTES} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("topic", expected, name);
+  if (!name.isWellFormed()) throw optionError("topic", "a string without lone surrogates", name);
   if (utf8Size(name) > MAX_TOPIC_BYTES) throw optionError("topic", expected, name);
 }
 

@@ -136,6 +136,11 @@ export interface TopicOwner {
   /** Schedules a call of `decide` for the end of the current tick. */
   reconsider(topic: string): void;
   /**
+   * Reports a new `latestStart`.
+   * @internal
+   */
+  onStart?(topic: string): void;
+  /**
    * Asks the publishers to wait for this node's readers, or to continue. A gossip node cannot.
    * @internal
    */
@@ -176,8 +181,11 @@ export interface TopicView {
  */
 const TRACES = /* @__PURE__ */ new WeakMap<object, string>();
 
-/** The messages that were published before their topic was opened. */
-const HISTORY = /* @__PURE__ */ new WeakSet<object>();
+/**
+ * The messages that are older than their topic's `latestStart`, or have waited for its first
+ * subscriber. Each has the latest time at which it can have been published.
+ */
+const HISTORY = /* @__PURE__ */ new WeakMap<object, number>();
 
 const FELL_BEHIND =
   "the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses";
@@ -208,7 +216,10 @@ export class Topic<T = unknown, Input = any> {
   #waiting = 0;
   /** Messages that were published before this time are not delivered. */
   #since: number = NEVER;
-  #openedAt: number = NEVER;
+  /** The time of the opening or, without history, of the latest subscription. */
+  #latestStart: number = NEVER;
+  /** Whether a message has been history. Until then, no subscription needs to look one up. */
+  #hadHistory = false;
   /**
    * Whether the program has published or subscribed. From then on, the topic wants messages only
    * while it has subscribers.
@@ -228,7 +239,7 @@ export class Topic<T = unknown, Input = any> {
   #withoutOnMissed = 0;
   #lost = 0;
   /** The buffer for early messages. It exists until the first subscriber has received them. */
-  #early: EarlyMessages | undefined;
+  #early: EarlyMessages<Topic<T>> | undefined;
   /** The backlogs of the readers. A gossip node does not count them. */
   #readers: Readers | undefined;
   #behind: ReadersBehind = "none";
@@ -345,18 +356,36 @@ export class Topic<T = unknown, Input = any> {
     onMissed: SubscribeOptions["onMissed"],
   ): () => void {
     if (typeof handler !== "function") throw optionError("handler", "a function", handler);
+    const skips = this.#startSubscription();
+    const listen = (call: typeof handler): void => {
+      const wrapper: typeof handler = (message) => (skips?.(message) ? undefined : call(message));
+      this.#emitter.onWrapped("message", handler, skips === undefined ? call : wrapper);
+    };
     const readers = this.#openReaders();
-    if (readers === undefined) return this.#emitter.on("message", handler);
+    if (readers === undefined)
+      return (listen(handler), () => this.#emitter.off("message", handler));
     const calls = new HandlerCalls(handler, readers, {
       after: this.#owner.after,
       bytes: () => this.#emitter.eventBytes,
       missed: (origin, count) => this.#reportSkipped(origin, count, onMissed),
     });
-    this.#emitter.onWrapped("message", handler, calls.call);
+    listen(calls.call);
     return () => {
       this.#emitter.off("message", handler);
       calls.end();
     };
+  }
+
+  /**
+   * Returns the test for messages that are older than a new subscription without history. One that
+   * replaces the last subscription continues where that one has ended.
+   */
+  #startSubscription(): ((message: object) => boolean) | undefined {
+    if (this.options.history || (this.#early !== undefined && !this.#hasSubscribed))
+      return undefined;
+    const start = (this.#latestStart = this.#owner.clock.now());
+    this.#owner.onStart?.(this.name);
+    return (message) => this.#hadHistory && (HISTORY.get(message) ?? Infinity) < start;
   }
 
   #openReaders(): Readers | undefined {
@@ -389,7 +418,11 @@ export class Topic<T = unknown, Input = any> {
     buffer: Partial<EventBuffer> & SubscriptionOptions = {},
   ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> & Disposable {
     const isHistory = (message: object): boolean => HISTORY.has(message);
-    const limits = { ...bufferOf(this.#owner.buffer, buffer), isHistory };
+    const limits = {
+      ...bufferOf(this.#owner.buffer, buffer),
+      isHistory,
+      skips: this.#startSubscription(),
+    };
     this.#count(1);
     const readers = this.#openReaders();
     if (readers === undefined) return this.#emitter.events(limits, () => this.#count(-1));
@@ -475,12 +508,12 @@ export class Topic<T = unknown, Input = any> {
    */
   miss(origin: string, count: number | undefined): void {
     this.#lost += count ?? 1;
-    const deliver = (): void => this.#missInOrder(origin, count, FELL_BEHIND);
+    const deliver = (to: Topic<T>): void => to.#missInOrder(origin, count, FELL_BEHIND);
     if (this.#subscribers === 0) {
       return this.#early?.hold({ origin, count: count ?? 1, isHistory: false, deliver });
     }
     this.#releaseEarly();
-    deliver();
+    deliver(this);
   }
 
   #missInOrder(origin: string, count: number | undefined, cause: string): void {
@@ -517,8 +550,8 @@ export class Topic<T = unknown, Input = any> {
 
   /** @internal Marks the time from which messages can arrive. */
   begin(): void {
-    this.#openedAt = this.#owner.clock.now();
-    this.#since = this.options.history ? -Infinity : this.#openedAt;
+    this.#latestStart = this.#owner.clock.now();
+    this.#since = this.options.history ? -Infinity : this.#latestStart;
     if (this.options.history && !this.#hasSubscribed)
       this.#early ??= new EarlyMessages(this.#owner);
   }
@@ -546,6 +579,16 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal */
+  get latestStart(): number {
+    return this.#latestStart;
+  }
+
+  /** @internal Whether this is a handle without a subscriber that receives, but holds nothing. */
+  get discardsHistory(): boolean {
+    return !this.#isUsed && (this.#early?.remainingMs ?? -1) < 0;
+  }
+
+  /** @internal */
   get hasSubscribed(): boolean {
     return this.#hasSubscribed;
   }
@@ -564,12 +607,20 @@ export class Topic<T = unknown, Input = any> {
   /** @internal Treats the next subscriber as the first, and keeps receiving until then. */
   awaitSubscriber(): void {
     this.#isUsed = this.#hasSubscribed = false;
-    if (this.options.history) this.#early ??= new EarlyMessages(this.#owner);
+    this.#early ??= new EarlyMessages(this.#owner);
   }
 
   /** @internal Copies the own history for the first subscriber, before it is marked as read. */
   saveOwnHistory(): void {
     if (!this.#hasSubscribed && (this.#early?.remainingMs ?? -1) >= 0) this.#holdOwnHistory();
+    this.#early?.markRead();
+  }
+
+  /** @internal Copies the history that another receiver holds, and that no subscriber has had. */
+  shareHistory(receivers: readonly Topic<T>[]): void {
+    const held = receivers.map((one) => (one === this ? [] : (one.#early?.unread() ?? [])));
+    for (const [entry, payload] of held.find(({ length }) => length > 0) ?? [])
+      this.#early?.hold(entry, payload);
   }
 
   /** The history includes the messages that this node published before the first subscription. */
@@ -594,10 +645,11 @@ export class Topic<T = unknown, Input = any> {
     trace?: string,
   ): void {
     this.#delivered++;
-    const isHistory = this.#isBefore(this.#openedAt, ageMs);
+    const isHistory = this.#isBefore(this.#latestStart, ageMs);
     if (this.#subscribers === 0) return this.#hold(payload, origin, number, hops, isHistory, trace);
     this.#releaseEarly();
-    if (this.#ended === undefined) this.#decode(payload, origin, number, hops, isHistory, trace);
+    const historyAt = isHistory ? this.#owner.clock.now() - ageMs : undefined;
+    if (this.#ended === undefined) this.#decode(payload, origin, number, hops, historyAt, trace);
   }
 
   #hold(
@@ -611,8 +663,8 @@ export class Topic<T = unknown, Input = any> {
     // Own messages wait in the log instead, so that a topic that only publishes copies nothing.
     if (this.#early === undefined || (hops === 0 && !isHistory)) return;
     // Held messages reach an iterator in one burst, so its buffer counts all of them as history.
-    const deliver = (copy: Uint8Array): void =>
-      this.#decode(copy, origin, number, hops, true, trace);
+    const deliver = (to: Topic<T>, copy: Uint8Array): void =>
+      to.#decode(copy, origin, number, hops, Infinity, trace);
     this.#early.hold({ origin, count: 1, isHistory, deliver }, payload);
   }
 
@@ -626,9 +678,9 @@ export class Topic<T = unknown, Input = any> {
     this.#early = undefined;
     for (const [entry, payload] of early.take()) {
       if (this.#ended !== undefined) return;
-      if (this.#subscribers > 0) entry.deliver(payload);
+      if (this.#subscribers > 0) entry.deliver(this, payload);
       // A handler has unsubscribed, so the topic may be waiting for its next subscriber.
-      else (this.#early as EarlyMessages | undefined)?.hold(entry, payload);
+      else (this.#early as EarlyMessages<Topic<T>> | undefined)?.hold(entry, payload);
     }
     for (const [origin, count] of early.dropped) {
       if (this.#ended !== undefined) return;
@@ -648,7 +700,7 @@ export class Topic<T = unknown, Input = any> {
     origin: string,
     number: number,
     hops: number,
-    isHistory: boolean,
+    historyAt: number | undefined,
     trace?: string,
   ): void {
     const { length } = payload;
@@ -656,7 +708,7 @@ export class Topic<T = unknown, Input = any> {
       return void this.#schema.incoming.add(this.#schema.encoding.read(payload), (outcome) => {
         if (this.#ended !== undefined) return;
         if (outcome.error !== undefined) this.#reportUndecodable(origin, outcome.error);
-        else this.#emitValue(outcome.value, length, origin, number, hops, isHistory, trace);
+        else this.#emitValue(outcome.value, length, origin, number, hops, historyAt, trace);
       });
     }
     let value: T;
@@ -665,7 +717,7 @@ export class Topic<T = unknown, Input = any> {
     } catch (error) {
       return this.#reportUndecodable(origin, error);
     }
-    this.#emitValue(value, length, origin, number, hops, isHistory, trace);
+    this.#emitValue(value, length, origin, number, hops, historyAt, trace);
   }
 
   #emitValue(
@@ -674,13 +726,16 @@ export class Topic<T = unknown, Input = any> {
     origin: string,
     number: number,
     hops: number,
-    isHistory: boolean,
+    historyAt: number | undefined,
     trace?: string,
   ): void {
     this.#bytes = bytes;
     const message = { type: "message", topic: this.name, value, origin, number, hops } as const;
     if (trace !== undefined) TRACES.set(message, trace);
-    if (isHistory) HISTORY.add(message);
+    if (historyAt !== undefined) {
+      HISTORY.set(message, historyAt);
+      this.#hadHistory = true;
+    }
     this.#emitter.emit(message);
   }
 
