@@ -1,10 +1,9 @@
 // Anti-entropy repairs the differences between ten replicas of a key-value store.
 // One replica is offline while a key is deleted, and the network loses 30% of all packets.
-import { AntiEntropy, keyedStores, type KeyedStore } from "hearsay/anti-entropy";
+import { AntiEntropy, keyedStores } from "hearsay/anti-entropy";
 import { text } from "hearsay/codec";
 import { Crowd } from "hearsay/sim";
 
-const nodes = new Map<string, AntiEntropy<KeyedStore<string>>>();
 const make = keyedStores({ value: text, strategy: "ranges" });
 
 const crowd = new Crowd({
@@ -12,20 +11,19 @@ const crowd = new Crowd({
   size: 10,
   latencyMs: [1, 10],
   loss: 0.3,
-  tenants: ({ name, peers, oracle }) => {
-    const antiEntropy = new AntiEntropy({ name, peers, sampler: oracle, epoch: 0, make });
-    nodes.set(name, antiEntropy);
-    return [antiEntropy];
-  },
+  tenants: ({ name, peers, oracle }) => [
+    new AntiEntropy({ name, peers, sampler: oracle, epoch: 0, make }),
+  ],
 });
+
+const all = crowd.live.map((node) => crowd.peers.nameOf(node));
 
 /** Opens the store on all nodes. Only the listed nodes exchange changes. */
 const replicateAmong = (names: string[]) =>
-  [...nodes].map(([name, node]) =>
-    node.open("routes", { replicas: names.includes(name) ? names : [] }),
+  crowd.live.map((node) =>
+    crowd.tenant(node, 0).open("routes", { replicas: names.includes(all[node]) ? names : [] }),
   );
 
-const all = [...nodes.keys()];
 const stores = replicateAmong(all);
 const show = (what: string) => {
   const contents = new Set(stores.map((store) => JSON.stringify([...store.entries()].toSorted())));

@@ -85,7 +85,6 @@ class Logs implements DigestStore {
   }
 }
 
-const nodes: AntiEntropy<Logs>[] = [];
 const crowd = new Crowd({
   seed: 7,
   size: 50,
@@ -94,12 +93,11 @@ const crowd = new Crowd({
   tenants: ({ name, peers, oracle }) => {
     const store = new Logs(name);
     const make = () => ({ store, comparison: new ByDigest(store) });
-    const antiEntropy = new AntiEntropy({ peers, sampler: oracle, epoch: 0, make });
-    nodes.push(antiEntropy);
-    return [antiEntropy];
+    return [new AntiEntropy({ peers, sampler: oracle, epoch: 0, make })];
   },
 });
 
+const nodes = crowd.live.map((node) => crowd.tenant(node, 0));
 const stores = nodes.map((node) => node.open("logs"));
 for (const [i, node] of nodes.slice(0, 4).entries()) node.mutate("logs", `hello ${i}`);
 

@@ -2,8 +2,8 @@
 import { converse, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
 import { text } from "hearsay/codec";
 
-const ann = new KeyedStore({ replica: "ann", value: text });
-const bob = new KeyedStore({ replica: "bob", value: text });
+const ann = new KeyedStore({ origin: "ann", value: text });
+const bob = new KeyedStore({ origin: "bob", value: text });
 ann.set("colour", "red");
 bob.set("size", "large");
 

@@ -54,3 +54,13 @@ export class DirectCalls {
     this.#current = undefined;
   }
 }
+
+/** The error of a call in which the program's own `make` or store has thrown. */
+export function storeThrew(
+  { type, store }: { readonly type: string; readonly store: string },
+  cause: unknown,
+): HearsayError {
+  const what = cause instanceof Error ? cause.message : String(cause);
+  const message = `the store "${store}" threw in ${type}: ${what}. Check the arguments and the store's code`;
+  return new HearsayError("ERR_HANDLER", message, { cause });
+}

@@ -96,6 +96,12 @@ export class NamedReplicas {
     };
   }
 
+  /** The names of the store's other replicas. */
+  namesOf(store: string): string[] {
+    const names = this.rows.get(store)?.replicas.map(({ name }) => name) ?? [];
+    return names.filter((name) => name !== this.#self);
+  }
+
   /**
    * Whether a session to the replica may fail. A session needs the ID of the process of an unnamed
    * gossip node, which a list of replicas lacks. Datagrams and streams need only the address.

@@ -19,13 +19,25 @@
  * (a _step_), so that the host can run other work. The next step follows when a stream is writable,
  * or after 1 ms.
  *
+ * A stream's timeout cannot see the progress of a message that is being sent. Each answer is
+ * therefore as large as the stream's `DeliveryWindow`, for which the next message is the
+ * acknowledgement. If a stream fails nevertheless, its dialer tells the handler (`stalled`).
+ *
  * Only a session (a reliable, ordered channel to a peer) can route around a broken link, so
  * comparisons use the session while it is relayed.
  * @module
  */
 import { NO_BYTES, StreamReader } from "../../core/codec/index.ts";
 import type { Reader } from "../../core/codec/index.ts";
-import { DecodeError, earlier, later, LazyMap, NEVER, NO_PEER } from "../../core/kernel/index.ts";
+import {
+  DecodeError,
+  DeliveryWindow,
+  earlier,
+  later,
+  LazyMap,
+  NEVER,
+  NO_PEER,
+} from "../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
@@ -54,14 +66,18 @@ type Effects = InputContext["effects"];
 export interface ComparisonHandler {
   /**
    * Returns up to `count` answers, or `undefined` to end the comparison. `poster` is the peer whose
-   * session delivered the message, or `NO_PEER` if it arrived on a stream.
+   * session delivered the message, or `NO_PEER` if it arrived on a stream. `partBytes` is the
+   * size of an answer that the path delivers in time.
    */
   answer(
     part: ComparisonPart,
     count: number,
     poster: PeerId,
     context: InputContext,
+    partBytes: number,
   ): ComparisonPart[] | undefined;
+  /** An open stream that this node has dialed has failed in the middle of a comparison. */
+  stalled?(store: string, peer: PeerId, context: InputContext): void;
   /** See `NamedReplicas.lacksSession`. @default false */
   lacksSession?(store: string, peer: PeerId): boolean;
   /** See `Store.streamed`. */
@@ -80,7 +96,14 @@ interface Stream {
   readonly to: Address | undefined;
   messages: number;
   chunkAt: number;
+  isOpen: boolean;
+  readonly window: DeliveryWindow;
+  /** The latest message that this node has written. */
+  sent: { readonly bytes: number; readonly at: Instant } | undefined;
 }
+
+/** The size of a message on a path that has not been measured. It takes 2 s at 32 kbit/s. */
+export const FIRST_PART_BYTES: number = 8 << 10;
 
 /** Comparisons have their own flow in a session, so that large messages do not delay changes. */
 const COMPARISON_FLOW = 2;
@@ -156,6 +179,10 @@ export class ThrottledSender {
   /** Sends every message as a datagram from now on, because the host has nothing else. */
   useOnlyDatagrams(): void {
     this.#onlyDatagrams = true;
+  }
+
+  get hasStreams(): boolean {
+    return !this.#onlyDatagrams;
   }
 
   /** Resets the budget for a new round, and resumes the messages that have waited for it. */
@@ -263,7 +290,9 @@ export class ThrottledSender {
     if (stream === undefined || (type === "writable" && !stream.isWaiting)) return;
     stream.hasEnded ||= type === "ended";
     if (type === "chunk") stream.chunkAt = now;
-    if (type === "failed") this.#forget(exchange);
+    if (type === "opened") stream.isOpen = true;
+    if (type === "opened" && stream.sent !== undefined) stream.sent = { ...stream.sent, at: now };
+    if (type === "failed") this.#onFailed(exchange, stream, context);
     else this.#read(exchange, stream, type === "chunk" ? input.bytes : NO_BYTES, context);
     if (stream.store === undefined) return;
     // On a busy node, a large message takes long to arrive, so each chunk tells the store that the
@@ -271,6 +300,13 @@ export class ThrottledSender {
     const continues = this.streams.has(exchange) && stream.messages > 0 && !stream.isFinished;
     const isOpen = this.#hasStream(stream.store);
     this.#handler.streamed(stream.store, isOpen, type === "chunk" && continues, now);
+  }
+
+  #onFailed(id: ExchangeId, stream: Stream, context: InputContext): void {
+    this.#forget(id);
+    const { store, to, isOpen, isFinished } = stream;
+    if (store !== undefined && to !== undefined && isOpen && !isFinished)
+      this.#handler.stalled?.(store, this.#peers.at(to), context);
   }
 
   /** When a chunk last arrived on a stream that is in the middle of a message. */
@@ -331,7 +367,7 @@ export class ThrottledSender {
       const [size, before] = [COMPARISON_PART.sizeOf(part), this.bytes];
       this.queue.shift();
       this.queuedBytes -= size;
-      const answers = this.#handler.answer(part, Math.max(1, count), peer, context) ?? [];
+      const answers = this.#handler.answer(part, Math.max(1, count), peer, context, Infinity) ?? [];
       if (this.#peers.has(peer)) this.sendParts(answers, peer, true, context.effects);
       this.sessionStepBytes += size + this.bytes - before;
     }
@@ -353,9 +389,11 @@ export class ThrottledSender {
       return false;
     }
     const id = ++this.lastDialed as ExchangeId;
-    this.#remember(id, store, to);
+    const frame = streamFrame(message);
+    // The time is set when the stream opens.
+    this.#remember(id, store, to, { bytes: frame.length, at: NEVER });
     effects.dial(id, to);
-    effects.write(id, streamFrame(message));
+    effects.write(id, frame);
     return true;
   }
 
@@ -399,29 +437,44 @@ export class ThrottledSender {
     message: AntiEntropyMessage,
     context: InputContext,
   ): boolean {
-    const { effects } = context;
+    const { effects, now } = context;
     if (message.type !== "comparison") {
       effects.drop("unasked");
       return false;
     }
     const count = this.#allowedAnswers();
+    const { window, sent } = stream;
+    if (sent !== undefined) window.onAcknowledged(sent.bytes, now - sent.at);
+    stream.sent = undefined;
     let continues = false;
     for (const part of message.parts) {
-      const answers = this.#handler.answer(part, count, NO_PEER, context);
+      const answers = this.#handler.answer(part, count, NO_PEER, context, window.bytes);
       continues ||= answers !== undefined;
       for (const answer of answers ?? []) {
         const reply: ComparisonMessage = { type: "comparison", parts: [answer] };
         if (stream.isFinished || !this.#spend(sizeOfMessage(reply), effects)) return false;
-        effects.write(id, streamFrame(reply));
+        const frame = streamFrame(reply);
+        stream.sent = { bytes: frame.length, at: now };
+        effects.write(id, frame);
       }
     }
     return continues;
   }
 
-  #remember(id: ExchangeId, store?: string, to?: Address): void {
+  #remember(id: ExchangeId, store?: string, to?: Address, sent?: Stream["sent"]): void {
     const reader = new StreamReader(MAX_IN_FLIGHT_BYTES + 2 * this.#maxFrame + MAX_CHUNK_BYTES);
-    const state = { isFinished: false, hasEnded: false, isWaiting: false };
-    this.streams.set(id, { reader, store, to, messages: 0, chunkAt: -Infinity, ...state });
+    const state = { isFinished: false, hasEnded: false, isWaiting: false, isOpen: false };
+    const window = new DeliveryWindow(FIRST_PART_BYTES);
+    this.streams.set(id, {
+      reader,
+      store,
+      to,
+      window,
+      sent,
+      messages: 0,
+      chunkAt: -Infinity,
+      ...state,
+    });
     this.open[id > 0 ? "dialed" : "accepted"]++;
   }
 

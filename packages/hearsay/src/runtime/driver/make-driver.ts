@@ -11,7 +11,7 @@ import { detached } from "../host/clock.ts";
 import type { Ports } from "../host/clock.ts";
 import { MachineDriver } from "./driver.ts";
 import type { NodeWire } from "./node-wire.ts";
-import { reportDropped, reportRefusal } from "./reports.ts";
+import { reportDropped, reportRefusal, reportStoreClock } from "./reports.ts";
 import type { CheckedNetworkOptions } from "../options/network-options.ts";
 
 export function makeDriver(
@@ -36,6 +36,7 @@ export function makeDriver(
     streams: new StreamEnvelope(wire.label, sealing),
     allows: wire.allows,
     onEvent: (event) => {
+      reportStoreClock(troubles, event);
       if (event.type === "ownMessageDropped") reportDropped(troubles, event as OwnMessageDropped);
       else onEvent(event);
     },

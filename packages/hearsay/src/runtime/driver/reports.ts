@@ -5,7 +5,7 @@
 import { describeRefusal } from "./refusal-reasons.ts";
 import type { OwnMessageDropped } from "../../core/composition/index.ts";
 import { HearsayError, splitHostPort } from "../../core/kernel/index.ts";
-import type { Address } from "../../core/kernel/index.ts";
+import type { Address, NodeEvent } from "../../core/kernel/index.ts";
 import type { Troubles } from "../events/troubles.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import type { CheckedNetworkOptions } from "../options/network-options.ts";
@@ -70,4 +70,25 @@ export function reportDropped(
   };
   troubles.reportLoss(`dropped ${tenant}`, describe);
   troubles.warnIfUnheard(describe, `dropped ${tenant}`);
+}
+
+/** The events with which a program's own `AntiEntropy` reports a wrong clock. */
+type StoreClockEvent =
+  | { readonly type: "storeClockOff"; readonly offMs: number }
+  | { readonly type: "storeFromFuture"; readonly store: string; readonly origin: string };
+
+/** Reports the event as `ERR_CLOCK`, if it is a `StoreClockEvent`. */
+export function reportStoreClock(troubles: Troubles, outer: NodeEvent): void {
+  const event = (
+    outer.type === "tenant" && "event" in outer ? outer.event : outer
+  ) as StoreClockEvent;
+  if (event.type === "storeClockOff") {
+    const { offMs } = event;
+    const offset = `${Math.round(Math.abs(offMs) / 1000)} s ${offMs > 0 ? "ahead of" : "behind"}`;
+    const message = `this machine's clock is ${offset} the time of its stores, which they keep unless most replicas agree with the clock. Synchronize the clocks`;
+    troubles.report(new HearsayError("ERR_CLOCK", message, { received: offMs }));
+  } else if (event.type === "storeFromFuture") {
+    const message = `store ${JSON.stringify(event.store)} refuses a write of ${JSON.stringify(event.origin)} until its time has come: that node's clock is or was ahead, or this one is behind. Synchronize the clocks`;
+    troubles.report(new HearsayError("ERR_CLOCK", message));
+  }
 }

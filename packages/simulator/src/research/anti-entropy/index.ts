@@ -10,5 +10,6 @@ export { KeyedStore } from "./keyed-store.ts";
 export { keyedStores } from "./keyed-stores.ts";
 export { KEYED_STORE_LIMITS, resolveKeyedStoreLimits } from "./keyed-store-options.ts";
 export type { KeyedStoreLimits, KeyedStoreOptions } from "./keyed-store-options.ts";
-export type { EntryChanged, KeyedMutation } from "./keyed-store.ts";
+export type { EntryChanged } from "./keyed-store.ts";
 export type { Certificate, Entry } from "./entry.ts";
+export type { KeyedMutation } from "./keyed-arguments.ts";

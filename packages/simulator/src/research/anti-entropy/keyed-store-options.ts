@@ -2,18 +2,18 @@
  * Options of keyed stores.
  * @module
  */
-import { utf8Size } from "../../../../hearsay/src/core/codec/index.ts";
 import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
 import {
+  checkOptions,
   DAY_MS,
   MINUTE_MS,
   option,
-  optionError,
   optionTable,
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { OptionTable, Rng } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { ValueField } from "../../../../hearsay/src/gossip/crdt/index.ts";
-import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
+import { MAX_SITES } from "./entry.ts";
+import { checkName } from "./keyed-arguments.ts";
 
 /** Limits of a `KeyedStore`. */
 export interface KeyedStoreLimits {
@@ -128,9 +128,8 @@ export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<Ke
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveKeyedStoreOptions<V>(options: KeyedStoreOptions<V>): KeyedStoreConfig {
   const { origin, value: _, ...others } = options;
-  if (typeof origin !== "string" || origin === "" || utf8Size(origin) > MAX_ORIGIN_BYTES) {
-    throw optionError("origin", `a name of 1..${MAX_ORIGIN_BYTES} bytes`, origin);
-  }
+  checkName("origin", origin);
+  checkOptions(options, { origin: true, value: true, ...KEYED_STORE_OPTIONS.rows });
   return KEYED_STORE_OPTIONS.resolve(others);
 }
 

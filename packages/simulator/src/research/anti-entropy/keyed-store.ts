@@ -19,7 +19,6 @@
  * @see Demers et al. 1987, sections 1.1 and 2
  * @module
  */
-import { bytes, utf8Size } from "../../../../hearsay/src/core/codec/index.ts";
 import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
 import {
   Deadlines,
@@ -32,22 +31,26 @@ import {
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../../../../hearsay/src/core/kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
-import { entriesField, isNewer, MAX_KEY_BYTES, updateTimeOf, TICKS_PER_MS } from "./entry.ts";
+import { entriesField, isNewer, updateOriginOf, updateTimeOf, TICKS_PER_MS } from "./entry.ts";
 import {
+  clusterMsOf,
   readField,
   turnOf,
   writeField,
 } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
+import {
+  checkEntry,
+  checkKey,
+  checkMutation,
+  hasForgedBytes,
+  valueError,
+  valueField,
+} from "./keyed-arguments.ts";
+import type { KeyedMutation } from "./keyed-arguments.ts";
 import type { Entry } from "./entry.ts";
 import { resolveKeyedStoreOptions } from "./keyed-store-options.ts";
 import type { KeyedStoreConfig, KeyedStoreOptions } from "./keyed-store-options.ts";
-
-/** A change of a keyed store. */
-export type KeyedMutation<V> =
-  | { readonly type: "set"; readonly key: string; readonly value: V }
-  | { readonly type: "delete"; readonly key: string }
-  | { readonly type: "apply" | "discard"; readonly entry: Entry<V> };
 
 /** Emitted when a key is changed or deleted. */
 export interface EntryChanged<V> extends NodeEvent {
@@ -94,8 +97,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.#config = resolveKeyedStoreOptions(options);
     const { limits } = this.#config;
     this.origin = options.origin;
-    const value = options.value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
-    this.#value = typeof value === "function" ? value(limits.maxValueBytes) : value;
+    this.#value = valueField(options.value, limits.maxValueBytes);
     this.field = wiring(entriesField(this.#value));
     this.table = new EntryTable<V>(limits.maxDepth);
   }
@@ -135,9 +137,14 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** Returns the entry that wins among the entries of one key, such as the answers of a quorum. */
   static newest<V>(entries: Iterable<Entry<V> | null | undefined>): Entry<V> | undefined {
+    if (typeof entries?.[Symbol.iterator] !== "function")
+      throw optionError("entries", "an array of the entries of one key", entries);
     let newest: Entry<V> | undefined;
-    for (const entry of entries)
-      if (entry && (newest === undefined || isNewer(entry, newest))) newest = entry;
+    for (const entry of entries) {
+      if (entry === undefined || entry === null) continue;
+      checkEntry(entry);
+      if (newest === undefined || isNewer(entry, newest)) newest = entry;
+    }
     return newest;
   }
 
@@ -147,11 +154,11 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   set(key: string, value: V, wallMs?: number): Entry<V> {
-    this.#checkKey(key);
+    checkKey("key", key);
     if (value === undefined)
       throw optionError("value", "a value (to remove a key, use delete)", value);
     if (wallMs === undefined) return this.#written({ type: "set", key, value: this.#copy(value) });
-    this.#checkSize(this.#value.sizeOf(value));
+    this.#checkSize(decodable("value", value, () => this.#value.sizeOf(value)));
     return this.#write({ key, value, certificate: undefined }, wallMs);
   }
 
@@ -162,7 +169,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   delete(key: string, wallMs?: number, rng?: Rng): Entry<V> {
-    this.#checkKey(key);
+    checkKey("key", key);
     if (wallMs === undefined) return this.#written({ type: "delete", key });
     const sites =
       this.#config.retentionSites === 0
@@ -198,15 +205,15 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
-    const asked = mutation as KeyedMutation<V>;
-    if ("entry" in asked) {
-      if (asked.type === "apply") return this.#apply(asked.entry, turn);
-      return void this.#discard(asked.entry, turn);
+    const asked = checkMutation<V>(mutation);
+    if (asked.type !== "set" && asked.type !== "delete") {
+      const entry = this.#copyEntry(asked.entry);
+      return asked.type === "apply" ? this.#apply(entry, turn) : void this.#discard(entry, turn);
     }
     const entry =
       asked.type === "set"
-        ? this.set(asked.key, asked.value, turn.wallMs)
-        : this.delete(asked.key, turn.wallMs, turn.rng);
+        ? this.set(asked.key, this.#copy(asked.value), clusterMsOf(turn))
+        : this.delete(asked.key, clusterMsOf(turn), turn.rng);
     this.#notify(entry, turn);
     return writeField(this.field, [entry]);
   }
@@ -224,9 +231,10 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** Merges an entry of another replica. Returns whether it was new. */
   take(entry: Entry<V>, turn: StoreTurn): boolean {
-    const refusal = this.#refusal(entry, turn.wallMs);
+    const refusal = this.#refusal(entry, clusterMsOf(turn));
     if (refusal !== undefined) {
       turn.drop(refusal);
+      if (refusal === "clockAhead") turn.fromFuture?.(updateOriginOf(entry));
       return false;
     }
     const { key, certificate } = entry;
@@ -239,12 +247,12 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     }
     this.last = Math.max(this.last, updateTimeOf(entry));
     this.dormant.delete(key);
-    if (certificate !== undefined && turn.wallMs >= this.#expiryOf(entry)) {
+    if (certificate !== undefined && clusterMsOf(turn) >= this.#expiryOf(entry)) {
       // The certificate has already expired on all nodes. It still removes an older local entry,
       // but it does not spread any further.
       if (known === undefined) return false;
       this.#put(entry);
-      this.#expire(key, turn.wallMs);
+      this.#expire(key, clusterMsOf(turn));
     } else this.#put(entry);
     this.#notify(entry, turn);
     return true;
@@ -252,11 +260,11 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** Makes old death certificates dormant, and removes dormant certificates that have expired. */
   maintain(turn: StoreTurn): void {
-    const wall = turn.wallMs as Instant;
+    const wall = clusterMsOf(turn) as Instant;
     for (let i = 0; i < EXPIRED_PER_ROUND; i++) {
       const key = this.expiries.takeDue(wall);
       if (key === undefined) return;
-      this.#expire(key, turn.wallMs);
+      this.#expire(key, clusterMsOf(turn));
     }
   }
 
@@ -282,7 +290,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   #apply(entry: Entry<V>, turn: StoreTurn): Uint8Array | undefined {
-    const refusal = this.#refusal(entry, turn.wallMs);
+    const refusal = this.#refusal(entry, clusterMsOf(turn));
     if (refusal !== undefined) throw refusalError(refusal, entry);
     return this.take(entry, turn) ? writeField(this.field, [entry]) : undefined;
   }
@@ -295,12 +303,6 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.#notify({ ...known, value: undefined }, turn);
   }
 
-  #checkKey(key: unknown): void {
-    if (typeof key !== "string" || utf8Size(key) > MAX_KEY_BYTES) {
-      throw optionError("key", `a string of at most ${MAX_KEY_BYTES} bytes`, key);
-    }
-  }
-
   #checkSize(size: number): void {
     const { maxValueBytes } = this.#config.limits;
     if (size <= maxValueBytes) return;
@@ -311,19 +313,24 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   /** Returns the value as other replicas decode it, so that no replica will refuse the write. */
-  #copy(value: V): V {
-    const expected = "a value that the store's codec accepts";
-    const encoded = decodable("value", expected, value, () => writeField(this.#value, value));
+  #copy(value: V, name = "value"): V {
+    const encoded = decodable(name, value, () => writeField(this.#value, value));
     this.#checkSize(encoded.length);
-    return decodable("value", expected, value, () => readField(this.#value, encoded));
+    const copy = decodable(name, value, () => readField(this.#value, encoded));
+    if (hasForgedBytes(value, copy)) throw valueError(name, value);
+    return copy;
   }
 
   #copyEntry(entry: Entry<V>): Entry<V> {
-    const [copy] = decodable("entry", "an entry of a KeyedStore", entry, () =>
-      readField(this.field, writeField(this.field, [entry])),
-    ) as [Entry<V>];
-    if (copy.value !== undefined) this.#checkSize(this.#value.sizeOf(copy.value));
-    return copy;
+    checkEntry(entry);
+    const { key, stamp, origin, value, certificate: given } = entry;
+    const certificate = given && {
+      activation: given.activation,
+      by: given.by,
+      sites: [...given.sites],
+    };
+    const copy = value === undefined ? undefined : this.#copy(value, "entry.value");
+    return { key, stamp, origin, value: copy, certificate };
   }
 
   #written(mutation: KeyedMutation<V>): Entry<V> {
@@ -340,7 +347,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
         `limits.maxEntries: the store already has ${maxEntries} entries`,
       );
     }
-    const stamp = this.#tick(wallMs);
+    const stamp = this.#tick(wallMs, this.entry(key));
     const certificate = written.certificate && { ...written.certificate, activation: stamp };
     const entry: Entry<V> = { key, stamp, origin: this.origin, value, certificate };
     this.dormant.delete(key);
@@ -350,12 +357,18 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /**
    * Returns a new stamp that is later than every stamp that this store has seen, and not earlier
-   * than the wall clock.
+   * than the wall clock. A stamp that other replicas refuse as too late delays only the writes
+   * that replace its entry, so that a clock that was ahead does not block the whole store.
    */
-  #tick(wallMs: number): number {
-    this.last = Math.max(this.last + 1, Math.floor(wallMs) * TICKS_PER_MS);
+  #tick(wallMs: number, replaced: Entry<V> | undefined): number {
+    const next = this.#isAhead(this.last, wallMs) ? 0 : this.last + 1;
+    this.last = Math.max(next, Math.floor(wallMs) * TICKS_PER_MS);
     this.knownUntil.set(this.origin, this.last);
-    return this.last;
+    return Math.max(this.last, replaced === undefined ? 0 : updateTimeOf(replaced) + 1);
+  }
+
+  #isAhead(time: number, wallMs: number): boolean {
+    return Math.floor(time / TICKS_PER_MS) > wallMs + this.#config.maxAheadMs;
   }
 
   #put(entry: Entry<V>): void {
@@ -401,7 +414,11 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
    */
   #awaken(dormant: Entry<V>, turn: StoreTurn): void {
     const { sites } = dormant.certificate as { readonly sites: readonly string[] };
-    const certificate = { activation: this.#tick(turn.wallMs), by: this.origin, sites };
+    const certificate = {
+      activation: this.#tick(clusterMsOf(turn), dormant),
+      by: this.origin,
+      sites,
+    };
     const awakened = { ...dormant, certificate };
     this.dormant.delete(dormant.key);
     this.#put(awakened);
@@ -415,7 +432,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     if ((value === undefined) !== (certificate !== undefined) || origin === "") return "illFormed";
     const time = certificate?.activation ?? stamp;
     if (time < stamp || stamp === 0) return "illFormed";
-    if (time > (wallMs + this.#config.maxAheadMs) * TICKS_PER_MS) return "clockAhead";
+    if (this.#isAhead(time, wallMs)) return "clockAhead";
     const { maxEntries, maxOrigins } = this.#config.limits;
     if (this.table.size >= maxEntries && this.table.slotOf(key) === undefined) {
       return "tooManyEntries";
@@ -444,17 +461,19 @@ function refusalError(refusal: Refusal, entry: Entry<unknown>): HearsayError {
 }
 
 /** Runs a codec on a program's argument, and reports any failure as a wrong argument. */
-function decodable<T>(name: string, expected: string, given: unknown, code: () => T): T {
+function decodable<T>(name: string, given: unknown, code: () => T): T {
   try {
     return code();
   } catch {
-    throw optionError(name, expected, given);
+    throw valueError(name, given);
   }
 }
 
 type ReplicaOptions<V> = Omit<KeyedStoreOptions<V>, "origin"> & { readonly replica: string };
 
 function withOrigin<V>(given: KeyedStoreOptions<V> | ReplicaOptions<V>): KeyedStoreOptions<V> {
+  if (typeof given !== "object" || given === null)
+    throw optionError("options", 'an object such as { origin: "ann" }', given);
   if (!("replica" in given)) return given;
   const { replica, ...others } = given;
   return { origin: replica, ...others };

@@ -21,6 +21,7 @@ import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
 import { assertNever } from "../../../../hearsay/src/core/kernel/index.ts";
 import { TICKS_PER_MS, versionOf } from "./entry.ts";
 import {
+  clusterMsOf,
   readField,
   sameFingerprint,
   versionKey,
@@ -98,7 +99,7 @@ export class TimeComparison<V> {
       if (gives) return this.#batch(flags, END_OF_TIME, FIRST_BATCH, turn.packetBytes);
       return this.#write("next", flags, END_OF_TIME, 0, [], FIRST_BATCH);
     }
-    const floor = Math.max(0, Math.floor(turn.wallMs - this.#recentMs) * TICKS_PER_MS);
+    const floor = Math.max(0, Math.floor(clusterMsOf(turn) - this.#recentMs) * TICKS_PER_MS);
     const { entries, reached } = this.#newest(END_OF_TIME, floor, Infinity, turn.maxBytes);
     return this.#write("recent", flags, END_OF_TIME, gives ? reached : floor, gives ? entries : []);
   }
@@ -126,7 +127,12 @@ export class TimeComparison<V> {
       }
       case "next":
         if (received.below === 0 || !received.wants) return undefined;
-        return this.#batch(flags, received.below, Math.max(1, received.size), turn.maxBytes);
+        return this.#batch(
+          flags,
+          received.below,
+          Math.max(1, received.size),
+          Math.min(turn.maxBytes, turn.partBytes ?? Infinity),
+        );
       default:
         return assertNever(kind);
     }

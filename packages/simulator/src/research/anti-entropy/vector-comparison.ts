@@ -134,7 +134,7 @@ export class VectorComparison<V> {
     const asks = received.gives && (isBehind || (received.more && gained));
     const gives = received.wants && isAhead;
     if (!asks && !gives) return undefined;
-    return this.#write(flags, asks, gives ? this.#part(theirs, turn.maxBytes) : NOTHING);
+    return this.#write(flags, asks, gives ? this.#part(theirs, turn) : NOTHING);
   }
 
   /** @throws DecodeError */
@@ -147,12 +147,15 @@ export class VectorComparison<V> {
    * Returns the next part of the entries that are newer than the peer's vector, starting with the
    * oldest.
    */
-  #part(theirs: ReadonlyMap<string, number>, maxBytes: number): Part<V> {
+  #part(theirs: ReadonlyMap<string, number>, turn: StoreTurn): Part<V> {
     const { table, field, vector } = this.#store;
     const ahead = [...vector].filter(([origin, time]) => time > (theirs.get(origin) ?? 0));
     const since = ahead.reduce((min, [origin]) => Math.min(min, theirs.get(origin) ?? 0), Infinity);
     const entries: Entry<V>[] = [];
-    let capacity = maxBytes - OVERHEAD_BYTES - 2 * this.#vectorBytes;
+    let capacity = Math.min(
+      turn.partBytes ?? Infinity,
+      turn.maxBytes - OVERHEAD_BYTES - 2 * this.#vectorBytes,
+    );
     let end = Infinity;
     for (const slot of table.times.oldest(since)) {
       const time = table.timeOf(slot);
