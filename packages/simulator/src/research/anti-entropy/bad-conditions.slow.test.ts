@@ -23,7 +23,7 @@ describe("a new replica behind a slow line", () => {
     ["ranges", 128, 500, 1000, 50],
     ["merkle", 128, 500, 1000, 50],
     ["vectors", 128, 500, 1000, 50],
-    ["ranges", 32, 200, 1000, 120],
+    ["ranges", 64, 200, 1000, 60],
     ["ranges", 128, 10, 60_000, 120],
   ])("catches up by %s at %i kbit/s: %i values of %i bytes in %i s", async (...row) => {
     const [strategy, kbits, keys, bytes, seconds] = row;
