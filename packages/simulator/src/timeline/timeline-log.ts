@@ -140,9 +140,9 @@ export class TimelineLog {
 
   /** Logs the membership events of a node. */
   follow(node: HearsayNode, machine: string): void {
-    const { name } = node;
     for (const type of MEMBERSHIP_EVENTS) {
       node.on(type, (event) => {
+        const { name } = node;
         if (type === "join" && event.member.name === name) return;
         this.#membership.add(new MembershipEntry(this.#count++, this.around, machine, name, event));
       });

@@ -44,6 +44,7 @@ export function admitGuests(
   const names = new Set(hosts.map(({ name }) => name));
   let moved = 0;
   const tenants = own.map((tenant) => {
+    if (tenant.playsBuiltIn) return tenant;
     const { name, wire } = tenant;
     const [letter] = lettersOf(wire);
     const ownName = names.has(name) ? `own.${name}` : name;

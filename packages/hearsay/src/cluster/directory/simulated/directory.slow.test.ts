@@ -9,6 +9,7 @@ import { VirtualCluster } from "../../../../../simulator/src/programs/virtual-cl
 /** Declares what it is told, and keeps what it hears as "member name". */
 class Witness implements Tenant {
   readonly name = "witness";
+  readonly playsBuiltIn = true;
   readonly wire = { messages: [] };
   readonly deadline = NEVER;
   readonly known = new Set<string>();

@@ -32,6 +32,7 @@ class Observer {
   #tenant(by: string): Tenant {
     return {
       name: "observer",
+      playsBuiltIn: true,
       wire: { messages: [] },
       deadline: NEVER,
       handle: (input, _now, _rng, effects) => {
