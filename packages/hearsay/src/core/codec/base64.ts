@@ -5,6 +5,9 @@
  */
 import type { Slab } from "../kernel/index.ts";
 
+/** Unused trailing bits must be zero, or two different strings would decode to the same key. */
+const STRICT = { lastChunkHandling: "strict" } as const;
+
 export function encodeBase64(bytes: Uint8Array): string {
   return bytes.toBase64();
 }
@@ -18,12 +21,14 @@ export function decodeBase64(text: string): Uint8Array | undefined {
  * Like `decodeBase64`, but allocates the result in a slab. Use it for bytes that are not retained.
  */
 export function decodeBase64In(slab: Slab | undefined, text: string): Uint8Array | undefined {
-  // Unused trailing bits must be zero, because otherwise two different strings would decode to the
-  // same key.
-  if (text.length % 4 !== 0 || !/^[A-Za-z\d+/]*(?:[AQgw]==|[AEIMQUYcgkosw048]=)?$/.test(text))
-    return undefined;
+  if (text.length % 4 !== 0) return undefined;
   const size = (text.length / 4) * 3 - (text.endsWith("==") ? 2 : +text.endsWith("="));
   const bytes = slab?.room(size) ?? new Uint8Array(size);
-  bytes.setFromBase64(text);
-  return bytes;
+  try {
+    const { read, written } = bytes.setFromBase64(text, STRICT);
+    // The decoder skips white space, and then writes fewer bytes.
+    return read === text.length && written === size ? bytes : undefined;
+  } catch {
+    return undefined;
+  }
 }
