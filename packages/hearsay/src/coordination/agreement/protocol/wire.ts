@@ -17,7 +17,7 @@
 import { bool, bytes, channelMessage, float64, int, list } from "../../../core/codec/index.ts";
 import { optional, record, text } from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
-import { DecodeError, registeredChannel } from "../../../core/kernel/index.ts";
+import { DecodeError, registeredChannel, Slab } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type {
@@ -530,7 +530,11 @@ const grant = record<Grant>(
   },
   1,
 );
-const entry = record<ReplicatedRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
+const entry = record<ReplicatedRecord>({
+  key: text(RECORD_BYTES),
+  // The slab is small, because a few records can stay in a replicated state.
+  value: bytes(RECORD_BYTES, new Slab(4096)),
+});
 const epoch = record<StateEpoch>(
   { id: count, adopts: text(16), checkpoint: optional(text(64)), mergedIn: optional(count) },
   1,
