@@ -25,7 +25,7 @@ import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerDependencies } from "./handlers.ts";
-import { RequestError } from "./request-error.ts";
+import { RequestError, requestErrorOf } from "./request-error.ts";
 import { checkMemberName } from "../../../runtime/options/member-name.ts";
 import { checkShortText, REQUEST_OPTIONS } from "../../../runtime/options/request-options.ts";
 import type { RequestHandler, RequestOptions } from "../../../runtime/options/request-options.ts";
@@ -179,6 +179,18 @@ export class NodeRequests implements Subsystem {
     });
   }
 
+  /** Like `requestVia`, for an answer that may have several parts. */
+  streamVia(
+    ownerOf: () => string,
+    name: string,
+    key: string,
+    value: unknown,
+    options: RequestOptions,
+  ): AnswerStream<unknown> {
+    const { command, signal } = this.#toOwner(name, key, value, options);
+    return this.#stream({ command, signal, ownerOf });
+  }
+
   requestTo(to: string, name: string, value: unknown, options: RequestOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#begin(this.#toMember(to, name, value, options), resolve, reject);
@@ -261,7 +273,7 @@ export class NodeRequests implements Subsystem {
         break;
       case "requestFailed":
         if (this.#open.get(outcome.id)?.isSurvey !== true) this.#stats.failed++;
-        this.#end(outcome.id)?.fail(errorOf(outcome));
+        this.#end(outcome.id)?.fail(requestErrorOf(outcome));
         break;
       case "requestOwnerWanted":
         this.#route(outcome.id);
@@ -463,12 +475,6 @@ function streamOf(open: OpenRequest | undefined): AnswerStream<unknown> | undefi
 function withAttempts(error: unknown, { member, mayHaveRun }: Attempts): unknown {
   if (!(error instanceof HearsayError) || error.code !== "ERR_NO_OWNER") return error;
   return new RequestError(error.code, error.message, member, mayHaveRun, undefined, error.received);
-}
-
-function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): RequestError {
-  const cause = thrown && Object.assign(new Error(message), { name: thrown.name ?? "Error" });
-  if (cause && thrown?.code !== undefined) Object.assign(cause, { code: thrown.code });
-  return new RequestError(code, message, member, mayHaveRun, cause);
 }
 
 /**

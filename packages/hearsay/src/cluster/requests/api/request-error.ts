@@ -4,6 +4,7 @@
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
 import type { ErrorCode } from "../../../core/kernel/index.ts";
+import type { RequestFailed } from "../protocol/index.ts";
 
 /**
  * The error with which `request`, `requestTo` and their streams reject. `code` gives the reason,
@@ -34,4 +35,17 @@ export class RequestError extends HearsayError {
     this.member = member;
     this.mayHaveRun = mayHaveRun;
   }
+}
+
+/** @internal */
+export function requestErrorOf({
+  code,
+  message,
+  member,
+  mayHaveRun,
+  thrown,
+}: Omit<RequestFailed, "type" | "id">): RequestError {
+  const cause = thrown && Object.assign(new Error(message), { name: thrown.name ?? "Error" });
+  if (cause && thrown?.code !== undefined) Object.assign(cause, { code: thrown.code });
+  return new RequestError(code, message, member, mayHaveRun, cause);
 }

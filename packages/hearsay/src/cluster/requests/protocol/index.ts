@@ -18,3 +18,4 @@ export type { RequestsOptions } from "./requests.ts";
 export { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "./wire.ts";
 export type { EncodedValue } from "./wire.ts";
 export { UPDATE_REQUESTS } from "./reserved-names.ts";
+export { LARGE_VALUE_BYTES } from "./flows.ts";

@@ -11,10 +11,25 @@
  * @module
  */
 import { encodeBase64 } from "../../../core/codec/index.ts";
+import type { Row } from "../../../gossip/crdt/index.ts";
 import { mutationOf, writeAgreedRows } from "../../../gossip/maps/protocol/index.ts";
 import type { MapHost } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { updatedBytes } from "../protocol/index.ts";
+import type { AskedUpdate, UpdateSettled } from "../protocol/index.ts";
+
+type Answer = UpdateSettled["answer"];
+
+/** Whether an answer carries the rows of its key, because it confirms a write of another node. */
+export function carriesRows(asked: AskedUpdate, answer: Answer): boolean {
+  if (asked.rows === undefined || ("turn" in asked && asked.turn !== undefined)) return false;
+  return typeof answer === "number" || answer?.isDone === true;
+}
+
+/** The caller knows the values of a successful swap. */
+export function withoutValues(answer: Answer): Answer {
+  return typeof answer === "number" ? answer : { isDone: true, values: [] };
+}
 
 /** Rows are base64, and empty if there are none. */
 export class CarriedRows {
@@ -30,13 +45,21 @@ export class CarriedRows {
 
   /** Returns the rows of a key, unless the leader has written them all. */
   ofCall(key: string): string {
-    const rows = this.#host.store(this.#store)?.map.rowsAt(key) ?? [];
-    return rows.every(({ replica }) => replica === this.#leader) ? "" : this.ofAnswer(key);
+    const rows = this.at(key);
+    return rows.every(({ replica }) => replica === this.#leader) ? "" : this.encode(rows);
   }
 
-  ofAnswer(key: string): string {
+  at(key: string): readonly Row<unknown>[] {
+    return this.#host.store(this.#store)?.map.rowsAt(key) ?? [];
+  }
+
+  /** The number of bytes of rows, before base64. */
+  sizeOf(rows: readonly Row<unknown>[]): number {
+    return this.#host.store(this.#store)?.codec.rows.sizeOf(rows) ?? 0;
+  }
+
+  encode(rows: readonly Row<unknown>[]): string {
     const store = this.#host.store(this.#store);
-    const rows = store?.map.rowsAt(key) ?? [];
     return store && rows.length > 0 ? encodeBase64(writeAgreedRows(store, rows)) : "";
   }
 

@@ -198,7 +198,7 @@ test.for([false, true])(
     const { serve, deliver, command } = withOpenMap();
     const request = { from: "b", onCancel() {} };
     serve(request);
-    expect(takeArguments(command)).toMatchObject([{ type: "call", call: { id: 1, from: "b" } }]);
+    expect(takeArguments(command)).toMatchObject([{ type: "call", calls: [{ id: 1, from: "b" }] }]);
     if (isSettled) deliver("updateSettled", { id: 1 });
     request.onCancel();
     expect(takeArguments(command)).toEqual(

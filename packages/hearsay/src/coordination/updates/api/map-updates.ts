@@ -14,18 +14,19 @@ import { listed } from "../../agreement/protocol/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { GROUP_PREFIX, UPDATES } from "../protocol/index.ts";
 import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
-import type { AskedUpdate, HostTime, SwapResult } from "../protocol/index.ts";
+import type { AskedUpdate, HostTime, UpdateSettled } from "../protocol/index.ts";
 import type { UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
 import { policyName, resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { HandlerRefusal } from "../../../cluster/requests/api/handlers.ts";
 import type { CancellableRequest } from "../../../cluster/requests/api/handlers.ts";
-import { CarriedRows } from "./carried-rows.ts";
+import { CarriedRows, carriesRows, withoutValues } from "./carried-rows.ts";
 import { MapGroup } from "./map-group.ts";
 import { leftError, shownName } from "../../../gossip/maps/api/map-reports.ts";
 import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
+import { ServedBundle } from "./served-bundle.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
 /** A map that is open, or whose replica is still draining. */
@@ -42,17 +43,15 @@ interface Entry {
   wait?: Readonly<Record<"callback" | "cancel" | "unwatch", (error?: Error) => void>>;
 }
 
-interface OpenCall {
-  resolve(answer: unknown): void;
-  reject(error: Error): void;
-}
+/** The first release that accepts several calls in one request. */
+const BUNDLES_RELEASE = 10;
 
 export class MapUpdates {
   readonly #node: UpdatingNode;
   readonly #host: NodeMapHost;
   readonly #hosted: HostedMaps;
   readonly #entries = new LazyMap<string, Entry>();
-  readonly #calls = new LazyMap<number, OpenCall>();
+  readonly #calls = new LazyMap<number, (outcome: UpdateSettled) => void>();
   #count = 0;
   #options: ResolvedRingOptions = resolveRingOptions({ policy: "all" });
 
@@ -61,7 +60,9 @@ export class MapUpdates {
     this.#host = host;
     this.#hosted = hosted;
     node.requests.handle(UPDATE_REQUESTS, (value, request) => {
-      return this.#serve(value as AskedUpdate, request as CancellableRequest);
+      return Array.isArray(value)
+        ? this.#serveBundle(value as AskedUpdate[], request as CancellableRequest)
+        : this.#serve(value as AskedUpdate, request as CancellableRequest);
     });
     node.rings.watchOpen(UPDATE_REQUESTS, () => this.#readOptions());
     node.rings.groups.watchAsked((ring, rule) => {
@@ -155,6 +156,7 @@ export class MapUpdates {
    */
   released(store: string): void {
     const entry = this.#entries.get(store);
+    entry?.own?.flush();
     const { group, hasPolicy } = entry?.replicas ?? {};
     const seeksSuccessor = this.#node.rings.groups.readiness.successorSearch !== undefined;
     const mustStay = group?.state !== undefined && (!group.hasDisk || seeksSuccessor);
@@ -181,6 +183,7 @@ export class MapUpdates {
       values: (key) => this.#host.store(store)?.values(key),
       rows: entry.rows,
       isLeader: () => this.isLeader(store),
+      acceptsBundles: (member = entry.replicas?.group.leader) => this.#acceptsBundles(member),
     });
     return entry.own;
   }
@@ -220,13 +223,10 @@ export class MapUpdates {
     const event = given as UpdatesEvent;
     switch (event.type) {
       case "updateSettled": {
-        const { id, answer, refusal, error } = event;
-        const call = this.#calls.get(id);
+        const { id, error } = event;
+        const settle = this.#calls.get(id);
         this.#calls.delete(id);
-        if (refusal)
-          call?.reject(new HandlerRefusal(refusal.code, refusal.message, refusal.hasRun));
-        else if (error) call?.reject(Object.assign(new Error(error.message), error));
-        else call?.resolve(answer);
+        settle?.(event);
         // Report the refusal on this node, because the caller only gets `ERR_HANDLER` and may be on
         // another node.
         if (error?.code === "ERR_QUEUE_FULL")
@@ -275,6 +275,12 @@ export class MapUpdates {
     return wait?.callback;
   }
 
+  #acceptsBundles(member: string | undefined): boolean {
+    const { self, host } = this.#node.rings;
+    if (member === undefined || member === self) return member === self;
+    return (host.running?.agreement.cluster.releaseOf(member) ?? 0) >= BUNDLES_RELEASE;
+  }
+
   get #time(): HostTime {
     const { joinTime } = this.#node.rings;
     return { wallMs: this.#host.wallMs(), cameAt: joinTime.isAway ? undefined : joinTime.cameAt };
@@ -285,36 +291,54 @@ export class MapUpdates {
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
-    const { store, key, rows = "" } = asked;
-    if (typeof store !== "string" || typeof key !== "string" || typeof rows !== "string")
+    const { rows } = this.#admit([asked]);
+    const outcome = new Promise<UpdateSettled>((settle) => this.#call([asked], request, settle));
+    return outcome.then(({ answer, refusal, error }) => {
+      if (refusal) throw new HandlerRefusal(refusal.code, refusal.message, refusal.hasRun);
+      if (error) throw Object.assign(new Error(error.message), error);
+      if (!carriesRows(asked, answer)) return answer;
+      return [withoutValues(answer), rows.encode(rows.at(asked.key))];
+    });
+  }
+
+  #serveBundle(calls: readonly AskedUpdate[], request: CancellableRequest): Promise<unknown> {
+    const { rows } = this.#admit(calls);
+    const bundle = new ServedBundle(calls, this.#count + 1, rows);
+    this.#call(calls, request, bundle.settle);
+    return bundle.answer();
+  }
+
+  /** Checks the calls of one request, merges their rows, and returns their map. */
+  #admit(calls: readonly AskedUpdate[]): Entry {
+    const store = calls[0]?.store;
+    const isValid = ({ store: own, key, rows = "" }: AskedUpdate): boolean =>
+      own === store && typeof key === "string" && typeof rows === "string";
+    if (typeof store !== "string" || !calls.every(isValid))
       throw new Error("malformed update request");
     const entry = this.#entries.get(store);
     const reason = entry
       ? this.#join(entry).wake()?.words
       : `${this.#node.rings.self} does not hold the map`;
     if (reason !== undefined) throw new HandlerRefusal("ERR_NO_OWNER", reason, false);
-    const carried = (entry as Entry).rows;
-    carried.merge(rows);
-    const id = ++this.#count;
+    for (const { rows = "" } of calls) (entry as Entry).rows.merge(rows);
+    return entry as Entry;
+  }
+
+  /** Passes calls to the state machine, under the next ids. */
+  #call(
+    given: readonly AskedUpdate[],
+    request: CancellableRequest,
+    settle: (outcome: UpdateSettled) => void,
+  ): void {
+    const { store } = given[0] as AskedUpdate;
+    const calls = given.map((asked) => ({ id: ++this.#count, from: request.from, asked }));
+    for (const { id } of calls) this.#calls.set(id, settle);
     request.onCancel = () => {
-      if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key, id });
+      // The last call goes first, because a cancellation can let the next call of its key run.
+      for (const { id, asked } of calls.toReversed())
+        if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key: asked.key, id });
     };
-    const answer = new Promise((resolve, reject) => {
-      this.#calls.set(id, { resolve, reject });
-      this.#command({
-        type: "call",
-        store,
-        call: { id, from: request.from, asked },
-        time: this.#time,
-      });
-    });
-    if (asked.rows === undefined || ("turn" in asked && asked.turn !== undefined)) return answer;
-    return answer.then((result) => {
-      if (typeof result === "number") return [result, carried.ofAnswer(key)];
-      // The caller knows the values of a successful swap.
-      const { isDone } = result as SwapResult;
-      return isDone ? [{ isDone, values: [] }, carried.ofAnswer(key)] : result;
-    });
+    this.#command({ type: "call", store, calls, time: this.#time });
   }
 
   #readOptions(): void {

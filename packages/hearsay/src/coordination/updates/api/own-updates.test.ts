@@ -33,6 +33,7 @@ test.for([
       {
         values: () => [Uint8Array.of(local)],
         isLeader: () => false,
+        acceptsBundles: () => false,
         rows: { ofCall: () => "", mergeAnswer: () => {} },
       },
     );

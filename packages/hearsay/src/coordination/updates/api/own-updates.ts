@@ -27,6 +27,8 @@ import type { NodeRequests } from "../../../cluster/requests/api/node-requests.t
 import type { Rings } from "../../rings/api/rings.ts";
 import type { RequestOptions } from "../../../runtime/options/request-options.ts";
 import { noop } from "../../../runtime/noop.ts";
+import { CallBundles, UNSENT } from "./call-bundles.ts";
+import type { CallAttempt } from "./call-bundles.ts";
 import type { CarriedRows } from "./carried-rows.ts";
 import type { MapGroup } from "./map-group.ts";
 import { StrandedError } from "./stranded-calls.ts";
@@ -37,7 +39,7 @@ import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-option
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
 export interface UpdatingNode {
-  readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
+  readonly requests: Pick<NodeRequests, "handle" | "requestVia" | "streamVia">;
   readonly rings: Rings;
   readonly stranded: StrandedCalls;
 }
@@ -47,6 +49,8 @@ interface LocalReplica {
   /** Returns `undefined` while the map has no store. */
   values(key: string): readonly Uint8Array[] | undefined;
   isLeader(): boolean;
+  /** Whether a member, by default the leader, accepts several calls in one request. */
+  acceptsBundles(member?: string): boolean;
   readonly rows: Pick<CarriedRows, "ofCall" | "mergeAnswer">;
 }
 
@@ -55,8 +59,11 @@ interface LocalReplica {
  * truncated, which is harmless because the request's payload contains the whole key.
  */
 const MAX_UNITS = 80;
-/** Aborts a request between two attempts, because it was made for another policy or leader. */
-const OUTDATED = new Error("the policy or the leader of the map has changed");
+/**
+ * The numbers of calls in flight at which a further call may share a request. Fewer calls leave at
+ * once. More calls count singly towards the limits of requests, which thus still bound the queues.
+ */
+const BUNDLED = { from: 2, below: 4096 } as const;
 
 const VALUES = /* @__PURE__ */ new Slab();
 
@@ -86,6 +93,8 @@ export class OwnUpdates implements KeyUpdates {
    * `undefined` if the update has failed.
    */
   readonly #last = new LazyMap<string, Promise<readonly string[] | undefined>>();
+  readonly #bundles: CallBundles | undefined;
+  #inFlight = 0;
 
   constructor(
     store: string,
@@ -97,6 +106,19 @@ export class OwnUpdates implements KeyUpdates {
     this.#store = store;
     this.#node = node;
     this.#replicas = replicas;
+    this.#bundles =
+      local &&
+      new CallBundles({
+        node,
+        rows: local.rows,
+        accepts: (member) => local.acceptsBundles(member),
+        sendAlone: (attempt) => this.#sendAlone(attempt),
+      });
+  }
+
+  /** Sends the calls that wait for others to share their request. */
+  flush(): void {
+    this.#bundles?.flush();
   }
 
   /** Asks the leader to add to the number stored under a key. Resolves with the new number. */
@@ -204,33 +226,49 @@ export class OwnUpdates implements KeyUpdates {
     options: RequestOptions & { timeoutMs: number },
     mayStrand = false,
   ): Promise<unknown> {
-    const { rings, requests, stranded } = this.#node;
-    const endsAt = later(rings.clock.now(), options.timeoutMs);
-    for (let limits = options; ;) {
+    const endsAt = later(this.#node.rings.clock.now(), options.timeoutMs);
+    let bundles = this.#mayBundle(options) ? this.#bundles : undefined;
+    for (let limits = options; ; bundles = undefined) {
       const { rule } = this.#replicas();
       const isLocal = this.#local?.isLeader() === true;
       const rows = isLocal ? undefined : this.#rowsFor(asked);
       const ownerOf = (): string => {
         const replicas = this.#replicas();
-        if (replicas.rule !== rule || (isLocal && !this.#local?.isLeader())) throw OUTDATED;
+        if (replicas.rule !== rule || (isLocal && !this.#local?.isLeader())) throw UNSENT;
         return replicas.ownerOf(options.timeoutMs);
       };
-      const key = truncateText(` ${asked.key}`, MAX_UNITS);
-      const attempt = limits;
-      const send = (route: () => string): Promise<unknown> =>
-        requests.requestVia(route, UPDATE_REQUESTS, key, { rule, rows, ...asked }, attempt);
+      const isWatched = mayStrand && rule !== "all";
+      const attempt = { request: { rule, rows, ...asked }, options: limits, isWatched, ownerOf };
+      if (bundles === undefined) this.flush();
+      this.#inFlight++;
       try {
-        const isWatched = mayStrand && rule !== "all";
-        const answer = await (isWatched ? stranded.watch(ownerOf, send) : send(ownerOf));
+        const answer = await (bundles?.add(attempt) ?? this.#sendAlone(attempt));
         if (!Array.isArray(answer)) return answer;
         this.#local?.rows.mergeAnswer(asked.key, answer[1] as string);
         return answer[0];
       } catch (error) {
         const isRepeated = error instanceof StrandedError && options.retry === true;
-        if (error !== OUTDATED && !isRepeated) throw error;
+        if (error !== UNSENT && !isRepeated) throw error;
         limits = { ...options, timeoutMs: this.#leftMs(endsAt) };
+      } finally {
+        this.#inFlight--;
       }
     }
+  }
+
+  /** A call with a signal needs a request of its own, which the signal can cancel. */
+  #mayBundle({ signal }: RequestOptions): boolean {
+    const isBusy = this.#inFlight >= BUNDLED.from || this.#bundles?.wasShared === true;
+    if (!isBusy || this.#inFlight >= BUNDLED.below) return false;
+    return signal === undefined && this.#local?.acceptsBundles() === true;
+  }
+
+  #sendAlone({ request, options, isWatched, ownerOf }: CallAttempt): Promise<unknown> {
+    const { requests, stranded } = this.#node;
+    const key = truncateText(` ${request.key}`, MAX_UNITS);
+    const send = (route: () => string): Promise<unknown> =>
+      requests.requestVia(route, UPDATE_REQUESTS, key, request, options);
+    return isWatched ? stranded.watch(ownerOf, send) : send(ownerOf);
   }
 
   /** Returns the rows that a call carries, or `undefined` if it only gives up its turn. */

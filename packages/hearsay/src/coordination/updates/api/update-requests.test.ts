@@ -57,7 +57,12 @@ function setUp() {
     "m",
     node,
     () => ({ rule: cluster.rule, ownerOf: () => cluster.leader }),
-    { values: () => [], isLeader: () => false, rows: { ofCall: () => "", mergeAnswer: () => {} } },
+    {
+      values: () => [],
+      isLeader: () => false,
+      acceptsBundles: () => false,
+      rows: { ofCall: () => "", mergeAnswer: () => {} },
+    },
   );
   const durable = methodSpies(...METHODS);
   const migrating = new MigratingUpdates("m", "majority", node, durable, () => cluster.known);

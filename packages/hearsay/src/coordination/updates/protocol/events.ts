@@ -23,7 +23,7 @@ export interface HostTime {
 }
 
 export type UpdatesCommand = { readonly store: string } & (
-  | { readonly type: "call"; readonly call: UpdateCall; readonly time: HostTime }
+  | { readonly type: "call"; readonly calls: readonly UpdateCall[]; readonly time: HostTime }
   /** Drops a call that is not decided yet. */
   | { readonly type: "cancel"; readonly key: string; readonly id: number }
   /** The answer to `updatesDue`. */

@@ -15,5 +15,5 @@
 export { updatedBytes } from "./compare-and-swap.ts";
 export type { AskedUpdate, CompareAndSwap, SwapResult } from "./compare-and-swap.ts";
 export { GROUP_PREFIX, UPDATES } from "./events.ts";
-export type { HostTime, UpdatesCommand, UpdatesEvent } from "./events.ts";
+export type { HostTime, UpdatesCommand, UpdatesEvent, UpdateSettled } from "./events.ts";
 export { UpdatesProtocol } from "./updates.ts";

@@ -139,14 +139,15 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
     if (step === undefined) {
       if (command.type !== "call") return;
       const reason = `${this.#parts.name} has not joined the ring of this map yet`;
-      return effects.notify(refusedUpdate(command.call.id, reason));
+      for (const { id } of command.calls) effects.notify(refusedUpdate(id, reason));
+      return;
     }
     const { map } = step;
     if ("time" in command)
       map.time = { wallMs: command.time.wallMs, cameAt: command.time.cameAt, at: now };
     switch (command.type) {
       case "call":
-        addCall(step, command.call);
+        for (const call of command.calls) addCall(step, call);
         break;
       case "cancel":
         map.turns.cancel(command.key, command.id);

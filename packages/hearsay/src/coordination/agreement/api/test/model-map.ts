@@ -197,7 +197,7 @@ export class ModelMap implements ReplicaOutputs {
     const asked = { ...ASKED[kind], store, rule: String(this.#model.setting.rule) };
     return {
       type: "update",
-      command: { type: "call", store, time, call: { id, from: "", asked } },
+      command: { type: "call", store, time, calls: [{ id, from: "", asked }] },
     };
   }
 

@@ -134,7 +134,7 @@ export class UpdatesNode extends Scripted<UpdatesProtocol, UpdatesEvent> {
   call(given: Asked, from = "b"): number {
     const id = ++this.#ids;
     const asked = { store: "map", key: "k", rule: this.ring.rule, ...given };
-    this.command({ type: "call", call: { id, from, asked }, time: this.#time });
+    this.command({ type: "call", calls: [{ id, from, asked }], time: this.#time });
     return id;
   }
 
