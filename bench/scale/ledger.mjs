@@ -3,13 +3,13 @@
  * kept outside the nodes, and relies on none of their counters.
  * @module
  */
+import { Violations } from "./violations.mjs";
 
 /**
  * A subscriber that closes must have received every message that was published at least this long
  * before it closed.
  */
 export const CLOSING_MS = 5000;
-const EXAMPLES = 3;
 
 export class Ledger {
   /** The number of operations that were checked, for each kind. */
@@ -38,8 +38,7 @@ export class Ledger {
   #handled = new Set();
   /** The names of the nodes that are running each job. */
   #runners = new Map();
-  /** The count and the first examples of each kind of violation. */
-  #violations = new Map();
+  #violations = new Violations();
 
   /**
    * Checks a run as if it ended now.
@@ -53,7 +52,7 @@ export class Ledger {
       this.#startedAt ??= at;
       this[method](...args);
     }
-    const before = this.#count();
+    const before = this.#violations.count;
     for (const subscription of this.#subscriptions.values()) this.#checkSubscription(subscription);
     for (const holding of holdings) this.#checkHolder(holding);
     for (let i = 0; i < jobs; i++) {
@@ -64,20 +63,16 @@ export class Ledger {
      * The ledger is complete if no delivery, write or job runner is missing. Missing ones could
      * still arrive later.
      */
-    this.isComplete = this.#count() === before;
+    this.isComplete = this.#violations.count === before;
   }
 
   /** One line of text for each kind of violation that occurred. */
   get violations() {
-    return Array.from(this.#violations, ([kind, { count, examples }]) => {
-      return `${kind}: ${count}, such as ${examples.join("; ")}`;
-    });
+    return this.#violations.lines;
   }
 
   violate(kind, example) {
-    const known = this.#violations.get(kind) ?? { count: 0, examples: [] };
-    if (known.count++ < EXAMPLES) known.examples.push(example);
-    this.#violations.set(kind, known);
+    this.#violations.add(kind, example);
   }
 
   cut() {
@@ -165,10 +160,6 @@ export class Ledger {
     for (const key of listOf(this.#written, map)) {
       if (!keys.has(key)) this.violate("lost writes", `${key} in ${map} at ${name}`);
     }
-  }
-
-  #count() {
-    return [...this.#violations.values()].reduce((total, { count }) => total + count, 0);
   }
 
   #timeOf(at) {

@@ -52,25 +52,14 @@ export class Meter {
     this.#sockets = new Map();
     this.#cpu = process.cpuUsage();
     const stats = running.map((node) => node.stats());
-    const drops = stats.flatMap(({ drops: counts, queues }) => {
-      return [
-        counts,
-        ...Object.entries(queues).map(([name, { dropped }]) => ({ [`${name} queue`]: dropped })),
-      ];
-    });
-    const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage();
-    const totals = {
-      peakGB: maxRSS / 1e6,
-      cpuMinutes: (userCPUTime + systemCPUTime) / 6e7,
-      troubles: this.#troubles,
-    };
     return {
       nodes,
       cpuMs: (user + system) / 1000,
       bytes,
       links: sum(stats, "links"),
-      drops: merged(drops),
-      ...totals,
+      drops: dropsOf(stats),
+      troubles: this.#troubles,
+      ...processTotals(),
     };
   }
 }
@@ -122,6 +111,21 @@ export function cellsOf(readings, size, seconds, wholeSeconds) {
   };
 }
 
+/** Adds up the messages that the nodes with these `stats()` have dropped, by reason or queue. */
+export function dropsOf(stats) {
+  return merged(
+    stats.flatMap(({ drops, queues }) => [
+      drops,
+      ...Object.entries(queues).map(([name, { dropped }]) => ({ [`${name} queue`]: dropped })),
+    ]),
+  );
+}
+
+export function processTotals() {
+  const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage();
+  return { peakGB: maxRSS / 1e6, cpuMinutes: (userCPUTime + systemCPUTime) / 6e7 };
+}
+
 /** Adds up records of counts. */
 function merged(records) {
   const total = {};
@@ -131,7 +135,7 @@ function merged(records) {
   return total;
 }
 
-function memoryBytes() {
+export function memoryBytes() {
   globalThis.gc();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;

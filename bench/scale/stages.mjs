@@ -37,6 +37,10 @@ export class VirtualStage {
     return this.#cluster.createNode(options);
   }
 
+  createGossip(options) {
+    return this.#cluster.createGossip(options);
+  }
+
   /**
    * The virtual cluster keeps the latest node of each name. Replacing a closed node with a node
    * that never starts frees the closed node's memory.
