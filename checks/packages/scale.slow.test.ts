@@ -64,7 +64,8 @@ test("gossip nodes report the messages that have left their logs", () => {
 });
 
 test.each([
-  ["loss,repeat,write,call", ["lost messages", "repeated messages", "lost writes", "failed calls"]],
+  ["loss,repeat,write", ["lost messages", "repeated messages", "lost writes"]],
+  ["call", ["failed calls"]],
   ["report --limits low", ["lost messages"]],
   ["seeds", ["nodes that are not ready"]],
 ])("the checks of gossip nodes find the planted faults %s", (faults, kinds) => {
