@@ -2,10 +2,13 @@
 import { expect, test } from "vitest";
 import { HOUR_MS } from "../../core/kernel/index.ts";
 import { clockIdOf } from "../anti-entropy/index.ts";
+import { packClocks, relayedIn } from "./packed-clocks.ts";
 import { ScriptedRelay } from "./test/scripted-relay.ts";
 import { MAX_RELAYED_CLOCKS } from "./wire.ts";
+import type { Clocks, PackedClocks } from "./wire.ts";
 
 const among = (names: string) => new ScriptedRelay().create().join(names).run(5000).clear();
+const sentTo = (node: ScriptedRelay, to: string) => node.clocksSent(to).flatMap(relayedIn);
 const errorOf = ({ machine, wallMs, now }: ScriptedRelay) =>
   machine.antiEntropy.clusterMs(wallMs, now) - wallMs;
 
@@ -25,8 +28,8 @@ function tell(
 
 function relayedTo(node: ScriptedRelay, to: string): string[] {
   const nameOf = (id: number) => [..."abcuvwxyz", "me"].find((name) => clockIdOf(name) === id);
-  return node.clocksSent(to).map(({ others }) =>
-    others
+  return node.clocksSent(to).map((clocks) =>
+    relayedIn(clocks)
       .map(({ id }) => nameOf(id) ?? "?")
       .toSorted()
       .join(""),
@@ -51,10 +54,7 @@ test("a large cluster relays the clocks with the lowest ids", () => {
   const names = Array.from({ length: 120 }, (_, i) => `n${i}`);
   for (const half of [names.slice(0, 60), names.slice(60)]) tell(node, "a", 0, half);
   const lowest = ["a", ...names].map(clockIdOf).toSorted((one, other) => one - other);
-  const sent = node
-    .join("b")
-    .clocksSent("b")[0]
-    ?.others.map(({ id }) => id);
+  const sent = sentTo(node.join("b"), "b").map(({ id }) => id);
   expect(sent).toEqual(lowest.slice(0, MAX_RELAYED_CLOCKS));
 });
 
@@ -84,6 +84,56 @@ test("the echo of a reading does not make it newer", () => {
     const own = { wallMs: node.run(ms).wallMs, ageMs: node.now };
     node.receive("a", { type: "status", replicas: [], clocks: { own, others } });
   }
-  const [greeting] = node.join("b").clocksSent("b");
-  expect(greeting?.others).toContainEqual({ ...others[0], agoMs: 110_000 });
+  expect(sentTo(node.join("b"), "b")).toContainEqual({ ...others[0], agoMs: 110_000 });
+});
+
+test("a clock goes to no neighbour that has sent it, or has just had it", () => {
+  const node = tell(tell(among("abc"), "a", 0, "xy"), "b", 0, "x").join("u");
+  expect(relayedTo(node.run(25), "a")).toEqual(["b"]);
+  expect(relayedTo(node, "b")).toEqual(["ay"]);
+  expect(relayedTo(node, "c")).toEqual(["abxy"]);
+  expect(relayedTo(node, "u")).toEqual(["abxy"]);
+});
+
+test("a clock that has jumped goes to the neighbour that has sent its former reading", () => {
+  const node = tell(among("ab"), "a", 0, "x");
+  tell(node.run(5), "b", 0, "x", HOUR_MS);
+  expect(node.clocksSent("a")).toEqual([]);
+  const sent = sentTo(node.run(20), "a");
+  expect(sent.find(({ id }) => id === clockIdOf("x"))?.wallMs).toBe(node.wallMs - 20 + HOUR_MS);
+});
+
+test("a neighbour from before the node's first map gets the node's clock with that map", () => {
+  const node = tell(new ScriptedRelay().join("a"), "a", 0).clear();
+  expect(node.create().clocksSent("a")).toHaveLength(1);
+});
+
+test.for([
+  [9, false],
+  [10, true],
+] as const)("a neighbour of release %i gets packed clocks: %s", ([release, isPacked]) => {
+  const node = tell(among("a"), "a", 0, "x", -HOUR_MS).run(20);
+  node.peers.setRelease(node.peer("b"), release);
+  const [clocks] = node.join("b").clocksSent("b");
+  const { others, packed } = clocks as Clocks;
+  expect([packed !== undefined, others.length === 0]).toEqual([isPacked, isPacked]);
+  const all = relayedIn(clocks as Clocks);
+  expect(all).toContainEqual({ id: clockIdOf("x"), wallMs: node.wallMs - 20 - HOUR_MS, agoMs: 20 });
+});
+
+test("packed clocks vote, and incomplete ones are skipped", () => {
+  const errorWith = (damage: Partial<PackedClocks>) => {
+    const node = among("ab");
+    const own = { wallMs: node.wallMs + HOUR_MS, ageMs: 0 };
+    const clocks = [..."xyz"].map((name) => ({
+      id: clockIdOf(name),
+      wallMs: own.wallMs,
+      agoMs: 0,
+    }));
+    const packed = { ...packClocks(clocks, own.wallMs), ...damage };
+    node.receive("a", { type: "status", replicas: [], clocks: { own, others: [], packed } });
+    return errorOf(node);
+  };
+  const damages = [{}, { ids: undefined }, { ids: new Uint8Array(5) }, { behindMs: [] }];
+  expect(damages.map(errorWith)).toEqual([HOUR_MS, 0, 0, 0]);
 });

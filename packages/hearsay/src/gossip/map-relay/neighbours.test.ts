@@ -18,6 +18,12 @@ test("a dialed peer gets a join and the status of all maps when its link is up",
   expect(node.linkUp("a").take()).toEqual([]);
 });
 
+test("a join that crosses this node's join gets no second status, but a later join does", () => {
+  const node = new ScriptedRelay({ view: "a" }).use().run(25).linkUp("a").clear();
+  expect(node.join("a").take()).toEqual([]);
+  expect(node.join("a").take()).toEqual(["a: map=1", "a: route"]);
+});
+
 test("a peer that joins gets a link once, and the status each time", () => {
   const node = new ScriptedRelay().create().clear();
   expect(node.join("a").take()).toEqual(["link a", "a: map=0", "a: route"]);

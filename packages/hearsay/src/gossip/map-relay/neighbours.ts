@@ -53,6 +53,8 @@ export class MapNeighbours implements PeerSampler {
    */
   private readonly silentSweeps = new Map<PeerId, number>();
   private readonly dialedAt = new Map<PeerId, Instant>();
+  /** The neighbours that this node has joined, and that have sent nothing since. */
+  private readonly unanswered = new Set<PeerId>();
   /** The peers that are temporarily not dialed again, keyed by address and name. */
   private readonly skipped = new Map<string, "untilRetry" | "untilSweep">();
   private replaceAt = 0 as Instant;
@@ -77,6 +79,10 @@ export class MapNeighbours implements PeerSampler {
 
   has(peer: PeerId): boolean {
     return this.linked.has(peer);
+  }
+
+  isUnanswered(peer: PeerId): boolean {
+    return this.unanswered.has(peer);
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
@@ -183,6 +189,7 @@ export class MapNeighbours implements PeerSampler {
   }
 
   onMessage(peer: PeerId): void {
+    this.unanswered.delete(peer);
     this.silentSweeps.delete(peer);
   }
 
@@ -193,12 +200,14 @@ export class MapNeighbours implements PeerSampler {
   onLinkUp(peer: PeerId, context: RelayContext): void {
     if (!this.dialedAt.has(peer)) return;
     context.effects.sendLinked(peer, { type: "join" });
+    this.unanswered.add(peer);
     this.add(peer, context);
   }
 
   onLost(peer: PeerId, reason: StreamFailure | "closed", context: RelayContext): void {
     const wasDialed = this.dialedAt.delete(peer);
     if (!wasDialed && !this.linked.delete(peer)) return;
+    this.unanswered.delete(peer);
     this.silentSweeps.delete(peer);
     const { known, peers } = this.#options;
     const isGone = wasDialed && known.onDialFailed(entryOf(peer, peers), reason, context.effects);

@@ -10,6 +10,7 @@
  */
 import {
   bool,
+  bytes,
   channelMessage,
   int,
   list,
@@ -71,9 +72,21 @@ export const STATUS_ENTRIES: number = 2 * ANTI_ENTROPY_DEFAULTS.maxStores;
  */
 export const MAX_RELAYED_CLOCKS = 64;
 
+export const CLOCK_ID_BYTES = 4;
+
+/** Relayed clocks in columns (packed-clocks.ts). */
+export interface PackedClocks {
+  readonly ids: Uint8Array | undefined;
+  readonly agoMs: readonly number[];
+  /** How far each clock is now behind the sender's cluster time. */
+  readonly behindMs: readonly number[];
+}
+
 export interface Clocks {
   readonly own: ClockReading;
   readonly others: readonly RelayedClock[];
+  /** Replaces `others` from release 0.10 on. */
+  readonly packed?: PackedClocks | undefined;
 }
 
 /** The sender's end of the link (paced-link.ts). */
@@ -143,13 +156,22 @@ const FLOW = record<Flow>({
 });
 
 const TIME = int(0, LAST_WALL_MS);
-const CLOCKS = record<Clocks>({
-  own: record<ClockReading>({ wallMs: TIME, ageMs: optional(TIME), ownMs: optional(TIME) }, 1),
-  others: list(
-    record<RelayedClock>({ id: uint32(), wallMs: TIME, agoMs: TIME }),
-    MAX_RELAYED_CLOCKS,
-  ),
+const PACKED_CLOCKS = record<PackedClocks>({
+  ids: bytes(MAX_RELAYED_CLOCKS * CLOCK_ID_BYTES),
+  agoMs: list(TIME, MAX_RELAYED_CLOCKS),
+  behindMs: list(int(-2 * LAST_WALL_MS, LAST_WALL_MS), MAX_RELAYED_CLOCKS),
 });
+const CLOCKS = record<Clocks>(
+  {
+    own: record<ClockReading>({ wallMs: TIME, ageMs: optional(TIME), ownMs: optional(TIME) }, 1),
+    others: list(
+      record<RelayedClock>({ id: uint32(), wallMs: TIME, agoMs: TIME }),
+      MAX_RELAYED_CLOCKS,
+    ),
+    packed: optional(PACKED_CLOCKS),
+  },
+  1,
+);
 
 export const RELAY_MESSAGES: readonly MessageType<RelayMessage>[] = [
   ...ANTI_ENTROPY_MESSAGES.filter(({ type }) => CARRIED.has(type)).map(onRelayChannel),
