@@ -203,6 +203,6 @@ function onRelayChannel(codec: MessageType<AntiEntropyMessage>): MessageType<Ant
       target[offset + 1] = letter;
       return end;
     },
-    decode: (bytes, start, end) => codec.decode(bytes, start, end),
+    decode: (source, start, end) => codec.decode(source, start, end),
   };
 }
