@@ -86,6 +86,8 @@ export interface NodeEffects {
   stalled?(address: Address, name?: string): void;
   /** Writes to a stream. The host takes ownership of the bytes and buffers them until `opened`. */
   write(stream: StreamId, bytes: Uint8Array): void;
+  /** With `isSoleUse`, nothing else refers to the bytes, so the host may free them. @internal */
+  write(stream: StreamId, bytes: Uint8Array, isSoleUse: boolean): void;
   /** Writes a part without encoding it. A host that lacks this method receives encoded bytes. */
   writePart?(stream: StreamId, part: StreamPart): void;
   /**

@@ -176,12 +176,12 @@ export class Streams {
     return id;
   }
 
-  write(id: StreamId, bytes: Uint8Array): void {
+  write(id: StreamId, bytes: Uint8Array, isSoleUse = false): void {
     const stream = this.rows.get(id);
     if (stream?.finished !== false) return;
     this.bytesSent += bytes.length;
     this.#peers.meter?.(stream.from, bytes.length);
-    this.#call.host.write(id, bytes);
+    this.#call.host.write(id, bytes, isSoleUse);
   }
 
   writePart(id: StreamId, part: StreamPart): void {

@@ -9,6 +9,7 @@
  * buffer contains earlier data. An array that is not returned is garbage collected as usual.
  * @module
  */
+import { freeSpent } from "./spent-buffers.ts";
 
 /** The size of a buffer is a power of two from 4 KiB to 128 KiB, plus `HEADER_BYTES`. */
 const SMALLEST_BITS = 12;
@@ -42,4 +43,5 @@ export function returnScratch(bytes: Uint8Array): void {
   let spares = SPARES.get(capacity);
   if (spares === undefined) SPARES.set(capacity, (spares = []));
   if ((spares.length + 1) * capacity <= SPARE_BYTES) spares.push(bytes.buffer);
+  else freeSpent(new Uint8Array(bytes.buffer));
 }

@@ -76,6 +76,7 @@ export class Outputs implements NodeEffects {
 
   write(stream: StreamId, bytes: Uint8Array): void {
     this.#recordWrite(stream, bytes);
+    // The host must not free the bytes, because the record is written after the input.
     this.#host?.write(stream, bytes);
   }
 

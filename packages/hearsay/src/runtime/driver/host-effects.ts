@@ -159,7 +159,7 @@ export class HostEffects implements NodeEffects {
     }
   }
 
-  write(stream: StreamId, bytes: Uint8Array): void {
+  write(stream: StreamId, bytes: Uint8Array, isSoleUse = false): void {
     const row = this.#streams.get(stream);
     if (row === undefined || row.finished) return;
     if (bytes.length > 0) row.pacing ??= pacingOf(bytes);
@@ -170,6 +170,7 @@ export class HostEffects implements NodeEffects {
     row.sealsItself ||= delegateSealing(connection);
     const sealed = row.sealsItself ? bytes : connection.wrapped.seal(bytes);
     if (sealed === undefined) this.#fail(stream, "overLimit");
+    else if (row.sealsItself && bytes.length > 0) connection.stream.write(bytes, isSoleUse);
     else if (sealed.length > 0) connection.stream.write(sealed);
     else this.#followUps.set(stream, { type: "writable", stream });
   }

@@ -2,10 +2,11 @@
  * Topic encodings. An encoding is a pair of functions that convert a value to bytes and back.
  * @module
  */
-import { refuseOptions } from "../../core/kernel/index.ts";
+import { refuseOptions, tryHandOut } from "../../core/kernel/index.ts";
 import { lostInJson } from "./lost-in-json.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
 import { copyOf } from "./payload.ts";
+import { pooledCopyOf } from "./pooled-copy.ts";
 
 /**
  * Converts values to bytes and back. `decode` can validate with any schema library, because a
@@ -18,7 +19,8 @@ export interface TopicEncoding<T> {
   decode(bytes: Uint8Array): T;
   /**
    * With `true`, `decode` receives a view into one of the node's buffers, which it must not modify.
-   * That saves one copy per message.
+   * That saves one copy per message. The view stays valid, and pins at most 64 KiB more than its
+   * size.
    * @default false: `decode` receives its own copy. On a topic, a copy of up to 1 KiB shares its
    *   `buffer` with other copies, as a Node.js `Buffer` does.
    */
@@ -46,17 +48,19 @@ export function jsonText(value: unknown): string {
 }
 
 /**
- * Decodes a value. If the value may keep a reference to the bytes, they are copied first, because
- * they can be part of a larger buffer that does not belong to the application.
+ * Decodes a value. If the value may keep a reference to the bytes, they are copied first, unless
+ * the encoding takes views and the application may keep this view.
+ * @param isReused whether the owner of the bytes may overwrite them later
  */
 export function decodeWith<T>(
   encoding: TopicEncoding<T>,
   bytes: Uint8Array,
   copy: (bytes: Uint8Array) => Uint8Array = copyOf,
+  isReused = false,
 ): T {
-  return encoding.decode(
-    encoding.takesViews === true || READERS.has(encoding) ? bytes : copy(bytes),
-  );
+  if (READERS.has(encoding)) return encoding.decode(bytes);
+  if (encoding.takesViews !== true) return encoding.decode(copy(bytes));
+  return encoding.decode(!isReused && tryHandOut(bytes) ? bytes : pooledCopyOf(bytes));
 }
 
 /** The default encoding, JSON. Decoded values are not validated. */

@@ -89,6 +89,8 @@ export interface TransportStream {
    * writes that were made together.
    */
   write(bytes: Uint8Array): void;
+  /** With `isSoleUse`, the stream may free the bytes when it has encrypted them. @internal */
+  write(bytes: Uint8Array, isSoleUse: boolean): void;
   /** Closes the local side after all data is written. No further `writable` is guaranteed. */
   finish(): void;
   /**

@@ -4,6 +4,7 @@
  */
 import crypto from "node:crypto";
 import type { KeyObject, webcrypto } from "node:crypto";
+import { freeSpent } from "../../core/kernel/index.ts";
 import { NONCE_BYTES, TAG_BYTES } from "../../core/codec/index.ts";
 import type { NoiseCipher, NoiseKeyPair, NoisePrimitives } from "../../core/codec/index.ts";
 import { withAlgorithm } from "./essentials.ts";
@@ -99,7 +100,9 @@ class AesGcm implements NoiseCipher {
   encrypt(count: number, ad: Uint8Array, plain: Uint8Array, target: Uint8Array, at: number): void {
     const cipher = crypto.createCipheriv("aes-256-gcm", this.#key, nonceOf(count));
     if (ad.length > 0) cipher.setAAD(ad);
-    target.set(cipher.update(plain), at);
+    const sealed = cipher.update(plain);
+    target.set(sealed, at);
+    freeSpent(sealed);
     cipher.final();
     target.set(cipher.getAuthTag(), at + plain.length);
   }

@@ -443,7 +443,11 @@ export class Publications {
     }
     if (this.#isBurstOpen) return;
     this.#isBurstOpen = true;
-    soon(this.#ports.clock, this.#endBurst);
+    const { clock } = this.#ports;
+    // A released publisher continues in a microtask, and its next messages should share the batch.
+    if (this.#isReleasing && clock.soon !== undefined) {
+      void Promise.resolve().then(() => soon(clock, this.#endBurst));
+    } else soon(clock, this.#endBurst);
   }
 
   readonly #endBurst = (): void => {

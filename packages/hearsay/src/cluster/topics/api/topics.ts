@@ -6,6 +6,7 @@
 import type { Delivered, PublishRefused } from "../../../gossip/broadcast/index.ts";
 import { unpackPayloads } from "../../../gossip/broadcast/packed-payloads.ts";
 import {
+  freeSpent,
   HearsayError,
   later,
   LazyMap,
@@ -145,6 +146,7 @@ export class Topics implements Subsystem, TopicOwner {
       case "runReceived": {
         const batch = event as BatchReceived;
         this.opened.each(batch.topic, (topic) => topic.deliverRun(batch));
+        freeSpent(batch.payloads);
         return true;
       }
       case "delivered":

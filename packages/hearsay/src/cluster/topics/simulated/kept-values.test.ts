@@ -43,6 +43,16 @@ describe.each(["createNode", "createGossip"])("a topic of %s", (kind) => {
     });
   });
 
+  test("a publisher that takes views keeps its own values intact", () => {
+    const cluster = new VirtualCluster();
+    return cluster.run(async () => {
+      const [a, b] = [await open(cluster, "a", ENCODINGS[1]), await open(cluster, "b")];
+      await publishRange(a.topic, 0, 40);
+      await cluster.sleep("5s");
+      for (const { values } of [a, b]) expect(indexesOf(values)).toEqual(range(0, 40));
+    });
+  });
+
   test("retransmits intact messages after an outage, while other traffic reuses buffers", () => {
     const cluster = new VirtualCluster();
     return cluster.run(async () => {

@@ -713,7 +713,8 @@ export class Topic<T = unknown, Input = any> {
     }
     let value: T;
     try {
-      value = decodeWith(this.options.encoding, payload, pooledCopyOf);
+      // The payload of an own message is the publisher's array.
+      value = decodeWith(this.options.encoding, payload, pooledCopyOf, hops === 0);
     } catch (error) {
       return this.#reportUndecodable(origin, error);
     }

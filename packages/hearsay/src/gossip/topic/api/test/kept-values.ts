@@ -13,9 +13,12 @@ export const ENCODINGS: readonly TopicEncoding<Uint8Array>[] = [
 ];
 
 /** These sizes reach each kind of buffer: slabs, shared and large pages, and split frames. */
-const SIZES = [1, 100, 1024, 5000, 30_000, 65_536, 65_536, 140_000];
+const SIZES = [1, 100, 1024, 5000, 30_000, 65_536, 65_536, 131_000];
 
 const sizeOf = (index: number): number => SIZES[index % SIZES.length] as number;
+
+/** Returns the message with this index. */
+export const valueOf = (index: number): Uint8Array => new Uint8Array(sizeOf(index)).fill(index);
 
 /** Publishes the messages from `first` to before `end`, from one buffer that is overwritten. */
 export async function publishRange(
@@ -38,10 +41,11 @@ export function keepValues(topic: Topic<Uint8Array>): Uint8Array[] {
   return values;
 }
 
-/** Returns the sorted indexes of the messages, with -1 for each damaged value. */
+/** Returns the sorted indexes of the messages, with -1 for each value that is damaged or pins too much. */
 export function indexesOf(values: readonly Uint8Array[]): number[] {
   const indexOf = (value: Uint8Array): number => {
     const index = value[0] as number;
+    if (index === undefined || value.buffer.byteLength - value.length > 64 << 10) return -1;
     return Buffer.alloc(sizeOf(index), index).equals(value) ? index : -1;
   };
   return values.map(indexOf).sort((a, b) => a - b);
