@@ -16,7 +16,7 @@ import { ageOf, isRelay, payloadsOf, batchAt, streamEndOf } from "./stream.ts";
 import type { KeptBatch, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import { notKept } from "./wire.ts";
-import type { PubSubContext, BatchMessage } from "./wire.ts";
+import type { PubSubContext, BatchMessage, DelayedHead } from "./wire.ts";
 
 /**
  * The largest hop count of a message. Further hops do not increase the count, because the field on
@@ -109,6 +109,7 @@ export class EagerPush {
   replaceFeeds(stream: TopicStream, feeds: StreamFeed[], { effects }: PubSubContext): void {
     const { feeds: before, head, name } = stream;
     stream.feeds = feeds;
+    stream.substitutesToldAt = -Infinity;
     for (const { peer, next } of before) {
       if (next > head || feedOf(stream, peer) !== undefined) continue;
       if (this.#queues.isWaiting(peer, name.id)) effects.post(peer, notKept(name.id));
@@ -142,7 +143,13 @@ export class EagerPush {
   }
 
   /** Sends a peer its pending batches, and then announces the head of the stream. */
-  announce(stream: TopicStream, peer: PeerId, waitMs: number, context: PubSubContext): void {
+  announce(
+    stream: TopicStream,
+    peer: PeerId,
+    waitMs: number,
+    context: PubSubContext,
+    delayed?: readonly DelayedHead[],
+  ): void {
     const feed = feedOf(stream, peer);
     if (feed !== undefined) this.#send(stream, feed, context, false, undefined);
     if (stream.head === 0) return;
@@ -151,7 +158,7 @@ export class EagerPush {
     const { isTree = false, reach = 0 } = feed ?? {};
     const end = streamEndOf(stream, context.now);
     const wait = feed === undefined ? waitMs : 0;
-    const have = { type: "have", ...end, waitMs: wait, isTree, reach } as const;
+    const have = { type: "have", ...end, waitMs: wait, isTree, reach, delayed } as const;
     this.#queues.post(peer, have, 0, context);
   }
 

@@ -160,6 +160,7 @@ export class Grafts {
     peer: PeerId,
     waitMs: number,
     now: Instant,
+    waitedMs = 0,
   ): void {
     if (head <= stream.head) return;
     const { id } = stream.name;
@@ -181,7 +182,7 @@ export class Grafts {
     gap.sourcelessAt = NEVER;
     if (peer === gap.asked) return;
     gap.isUrgent ||= !stream.isPaced && waitMs === 0 && gap.asked === NO_PEER;
-    const delayMs = Math.max(waitMs, gap.prunedAt + ROUND_TRIP_MS - now);
+    const delayMs = Math.max(0, waitMs - waitedMs, gap.prunedAt + ROUND_TRIP_MS - now);
     this.#checkWithin(id, gap.asked === NO_PEER ? delayMs : NEXT_SOURCE_MS, now);
   }
 

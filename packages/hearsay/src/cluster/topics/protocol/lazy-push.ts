@@ -7,21 +7,26 @@
  * - The next subscriber on the ring (the successor) gets an announcement when the stream pauses, so
  *   that all subscribers get the same messages even if the publisher has crashed while sending.
  *
+ * An announcement to a substitute is due every `announceEveryMs`, but starts only a wait. A steady,
+ * light stream therefore sends several of them in one message, before the first wait would end, and says
+ * how long ago each was due. The substitute grafts as early as with separate announcements.
+ *
  * If the publisher sends to each subscriber directly, a subscriber announces the stream to its
  * successor only when the publisher is gone. The subscribers of a small topic therefore need no
  * connections to each other.
  * @module
  */
-import { earlier, later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
-import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { feedOf } from "./eager-push.ts";
 import type { EagerPush } from "./eager-push.ts";
 import type { SilentRelays } from "./silent-relays.ts";
 import { isOwnLineSlow } from "./slow-lines.ts";
-import { isRelay, batchAt } from "./stream.ts";
+import { grewAt, isRelay, batchAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext } from "./wire.ts";
+import { MAX_DELAYED_HEADS } from "./wire.ts";
+import type { DelayedHead, HaveMessage, PubSubContext } from "./wire.ts";
 
 /**
  * The interval between checks. A stream that has not grown between two checks counts as paused. A
@@ -33,6 +38,15 @@ const CHECK_MS = 100;
  * arriving. This gives one announcement per second.
  */
 const MAX_CHECKS = 10;
+/** The first release that takes combined announcements. */
+const FIRST_RELEASE = 10;
+/** An announcement costs little beside a larger batch. */
+const LIGHT_BATCH_BYTES = 2048;
+
+interface DueHead {
+  head: number;
+  readonly dueAt: Instant;
+}
 
 export interface LazyPushConfig {
   readonly announceEveryMs: number;
@@ -44,14 +58,18 @@ export class LazyPush {
   readonly #directory: DirectoryView;
   readonly #eager: EagerPush;
   readonly #silent: SilentRelays;
+  readonly #peers: Peers;
   readonly #config: LazyPushConfig;
-  /** The ids of the streams that have grown since they were last announced to substitutes. */
-  private readonly grown = new LazySet<number>();
+  /** The streams that have grown since they were last announced to substitutes, by id. */
+  private readonly grown = new LazyMap<number, DueHead[]>();
   /**
    * The streams that have grown since they were last announced to the successor, each with its head
    * at the latest check.
    */
   private readonly watched = new LazyMap<number, { head: number; checks: number }>();
+  /** When the announcements of the latest batches are due. */
+  private dueAt = -Infinity as Instant;
+  /** When the announcements of all streams are sent, so that they share frames. */
   private announceAt: Instant = NEVER;
   private checkAt: Instant = NEVER;
 
@@ -60,9 +78,11 @@ export class LazyPush {
     eager: EagerPush,
     silent: SilentRelays,
     directory: DirectoryView,
+    peers: Peers,
     config: LazyPushConfig,
   ) {
     this.#directory = directory;
+    this.#peers = peers;
     this.#streams = streams;
     this.#eager = eager;
     this.#silent = silent;
@@ -81,10 +101,7 @@ export class LazyPush {
   /** Schedules the announcements of a stream that has grown or whose edges have changed. */
   note(stream: TopicStream, { now, effects }: PubSubContext): void {
     const { id } = stream.name;
-    if (stream.feeds.some(isRelay)) {
-      this.grown.add(id);
-      if (this.announceAt === NEVER) this.announceAt = later(now, this.#config.announceEveryMs);
-    }
+    if (stream.feeds.some(isRelay)) this.#schedule(stream, now);
     if (stream.isOwn || this.watched.has(id)) return;
     if (this.#streams.topicOf(stream).successor === undefined) return;
     this.watched.set(id, { head: -1, checks: 0 });
@@ -94,11 +111,21 @@ export class LazyPush {
     if (this.checkAt === NEVER) this.checkAt = later(now, CHECK_MS);
   }
 
-  toSubstitutes(stream: TopicStream, waitMs: number, context: PubSubContext): void {
-    for (const feed of stream.feeds) if (isRelay(feed)) this.#silent.watch(feed.peer, context.now);
+  toSubstitutes(
+    stream: TopicStream,
+    waitMs: number,
+    context: PubSubContext,
+    delayed?: readonly DelayedHead[],
+  ): void {
+    const since = later(context.now, -(delayed?.[0]?.delayMs ?? 0));
+    for (const feed of stream.feeds) if (isRelay(feed)) this.#silent.watch(feed.peer, since);
+    stream.substitutesToldAt = context.now;
     for (const { peer } of this.#eager.substitutesOf(stream)) {
-      this.#silent.watch(peer, context.now);
-      if (feedOf(stream, peer) === undefined) this.#eager.announce(stream, peer, waitMs, context);
+      this.#silent.watch(peer, since);
+      if (feedOf(stream, peer) !== undefined) continue;
+      const combines = this.#peers.has(peer) && this.#peers.releaseOf(peer) >= FIRST_RELEASE;
+      if (!combines) stream.substitutesToldAt = -Infinity;
+      this.#eager.announce(stream, peer, waitMs, context, combines ? delayed : undefined);
     }
   }
 
@@ -121,16 +148,37 @@ export class LazyPush {
   timeout(context: PubSubContext): void {
     if (context.now >= this.checkAt) this.#check(context);
     if (context.now < this.announceAt) return;
-    for (const id of this.grown) {
+    for (const [id, heads] of this.grown) {
       const stream = this.#streams.get(id);
       // On a slow uplink, postpone the announcement. It would overtake the batches, and the
       // substitute would request a second copy.
-      if (stream !== undefined && isOwnLineSlow(stream, context)) continue;
+      if (stream !== undefined && isOwnLineSlow(stream, context)) {
+        heads.length = 0;
+        stream.substitutesToldAt = -Infinity;
+        continue;
+      }
       this.grown.delete(id);
-      if (stream !== undefined) this.toSubstitutes(stream, this.waitOf(stream), context);
+      if (stream === undefined) continue;
+      this.toSubstitutes(stream, this.waitOf(stream), context, delayedAt(heads, this.announceAt));
     }
     const { announceEveryMs } = this.#config;
     this.announceAt = this.grown.size === 0 ? NEVER : later(context.now, announceEveryMs);
+  }
+
+  #schedule(stream: TopicStream, now: Instant): void {
+    const { announceEveryMs } = this.#config;
+    if (now >= this.dueAt) this.dueAt = later(now, announceEveryMs);
+    const { dueAt } = this;
+    const { head, name } = stream;
+    let heads = this.grown.get(name.id);
+    if (heads === undefined) this.grown.set(name.id, (heads = []));
+    const last = heads.at(-1);
+    if (last?.dueAt === dueAt) last.head = head;
+    else if (heads.length < MAX_DELAYED_HEADS) heads.push({ head, dueAt });
+    // The first announcement is not delayed, because it may have to open a connection.
+    const isSteady = now - stream.substitutesToldAt < RESPONSE_MS && isLight(stream);
+    const maxDelayMs = Math.min(this.waitOf(stream), (MAX_DELAYED_HEADS - 1) * announceEveryMs);
+    this.announceAt = earlier(this.announceAt, later(dueAt, isSteady ? maxDelayMs : 0));
   }
 
   /**
@@ -166,4 +214,33 @@ export class LazyPush {
     }
     this.checkAt = this.watched.size === 0 ? NEVER : later(context.now, CHECK_MS);
   }
+}
+
+/**
+ * Returns the part of a combined announcement's wait that has passed. The wait began when the first
+ * missing message was due to be announced, and began again with each batch.
+ */
+export function waitedFor(stream: TopicStream, { delayed }: HaveMessage, now: Instant): number {
+  const missing = delayed?.find(({ head }) => head > stream.head);
+  return missing === undefined ? 0 : Math.min(missing.delayMs, now - grewAt(stream));
+}
+
+/**
+ * Returns whether the latest batch is small, and was sent on every edge. Otherwise a line may be
+ * slow, and a substitute needs early announcements to observe the progress of the tree.
+ */
+function isLight(stream: TopicStream): boolean {
+  const { head, floor, feeds } = stream;
+  const isSmall = head > floor && batchAt(stream, head).length <= LIGHT_BATCH_BYTES;
+  return isSmall && feeds.every(({ next }) => next > head);
+}
+
+/**
+ * Returns the announcements that were due before the planned time of sending. A late timer adds no
+ * delay, because the batches may have been as late.
+ */
+function delayedAt(heads: readonly DueHead[], at: Instant): DelayedHead[] | undefined {
+  const due = heads.filter(({ dueAt }) => at - dueAt >= 1);
+  if (due.length === 0) return undefined;
+  return due.map(({ head, dueAt }) => ({ head, delayMs: Math.round(at - dueAt) }));
 }

@@ -54,7 +54,7 @@ import { FlowControl } from "./flow-control.ts";
 import { Grafts } from "./grafts.ts";
 import { StreamHandOvers } from "./hand-overs.ts";
 import type { LogLimits } from "./held-batches.ts";
-import { LazyPush } from "./lazy-push.ts";
+import { LazyPush, waitedFor } from "./lazy-push.ts";
 import type { LazyPushConfig } from "./lazy-push.ts";
 import { unpackPayloads } from "../../../gossip/broadcast/packed-payloads.ts";
 import { StreamPublishers } from "./publishers.ts";
@@ -63,7 +63,7 @@ import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
 import { lagsBehind } from "./slow-lines.ts";
 import { SlowReaders } from "./slow-readers.ts";
-import { headNumber, isRelay, batchAt, payloadsOf, streamEndOf } from "./stream.ts";
+import { grewAt, headNumber, isRelay, batchAt, payloadsOf, streamEndOf } from "./stream.ts";
 import type { Batch, TopicStream } from "./stream.ts";
 import { StreamStarts } from "./stream-starts.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
@@ -140,7 +140,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const queues = new TopicSendQueues(peers);
     const silent = new SilentRelays(queues, config.graftAfterMs);
     const eager = new EagerPush(streams, queues, silent);
-    const lazy = new LazyPush(streams, eager, silent, directory, config);
+    const lazy = new LazyPush(streams, eager, silent, directory, peers, config);
     const grafts = new Grafts(streams, peers, directory);
     this.#self = name;
     this.#peers = peers;
@@ -491,10 +491,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     eager.invalidate();
     for (const stream of streams.all) {
       if (!stream.feeds.some(isRelay)) continue;
-      const { head, floor, floorAt } = stream;
-      const grewAt = head > floor ? batchAt(stream, head).cameAt : floorAt;
-      if (context.now - grewAt > CONVERGENCE_MS) continue;
-      const changed = eager.reshape(stream, head + 1, context);
+      if (context.now - grewAt(stream) > CONVERGENCE_MS) continue;
+      const changed = eager.reshape(stream, stream.head + 1, context);
       for (const { peer } of changed) eager.announce(stream, peer, 0, context);
       if (changed.length > 0) lazy.note(stream, context);
     }
@@ -534,7 +532,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     else if (message.type === "gone") this.#onGone(topic, stream, message, peer, context);
     else if (message.type === "have") {
       if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
-      grafts.onAnnounced(stream, message, peer, message.waitMs, context.now);
+      const waitedMs = waitedFor(stream, message, context.now);
+      grafts.onAnnounced(stream, message, peer, message.waitMs, context.now, waitedMs);
     } else {
       // Prefer the publisher as the source, because the sender of a multicast may lack the messages
       // too.

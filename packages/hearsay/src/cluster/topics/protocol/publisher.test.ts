@@ -319,6 +319,42 @@ describe("among many subscribers", () => {
     expect(node.machine.deadline).toBe(NEVER);
   });
 
+  /** Publishes every 50 ms, and returns what the substitute 8 gets after the first announcement. */
+  function steady(node: ScriptedPubSub, more = {}): string[] {
+    node.publish(1, more).run(50).clear();
+    for (let i = 0; i < 5; i++) node.publish(1, more).run(50);
+    return node.take(/^8/);
+  }
+
+  test("a steady stream combines its announcements, and says when each was due", () => {
+    expect(steady(publisher(MANY))).toEqual([
+      "8: have 6 wait 300, 2 due 200 ago, 3 due 150 ago, 4 due 100 ago, 5 due 50 ago",
+    ]);
+  });
+
+  test("no announcement is delayed by more than its wait", () => {
+    expect(steady(publisher(MANY), { askAfterMs: 50 }).slice(0, 2)).toEqual([
+      "8: have 3 wait 50, 2 due 50 ago",
+      "8: have 5 wait 50, 4 due 50 ago",
+    ]);
+  });
+
+  test("a substitute that runs 0.9 gets each announcement when it is due", () => {
+    const node = publisher(MANY);
+    node.previous.add(8);
+    expect(steady(node)).toEqual([2, 3, 4, 5, 6].map((head) => `8: have ${head} wait 300`));
+  });
+
+  test("the announcements of large batches are not delayed", () => {
+    const payloads = new Uint8Array(2049);
+    expect(steady(publisher(MANY), { payloads })).toHaveLength(5);
+  });
+
+  test("the first announcement after a pause is not delayed", () => {
+    const node = publisher(MANY).publish().run(5000).publish().clear();
+    expect(node.timeline(1000, /^8/)).toEqual(["@50 8: have 2 wait 300"]);
+  });
+
   test("a substitute that grafts gets the rest of the part, and no further announcement", () => {
     const node = publisher(MANY).publish(1, { askAfterMs: 70 }).clear();
     expect(node.graft(8, 1).take()).toEqual(["8: batch 1 reach 50 grafted"]);

@@ -88,6 +88,8 @@ export interface TopicStream {
    * a gap.
    */
   wasAnnounced: boolean;
+  /** When the current substitutes last got an announcement, if they can take combined ones. */
+  substitutesToldAt: number;
   /** At the publisher: all responsive subscribers have the stream up to this position. */
   confirmed: number;
   /** At the publisher: a subscriber may have declined the batches up to this position. */
@@ -129,6 +131,7 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     feeds: [],
     feedsVersion: 0,
     wasAnnounced: false,
+    substitutesToldAt: -Infinity,
     confirmed: 0,
     declined: 0,
     leftAtHead: 0,
@@ -178,6 +181,11 @@ export function headNumber(stream: TopicStream): number {
   if (stream.floor === stream.head) return stream.floorNumber;
   const { number, count } = batchAt(stream, stream.head);
   return number + count - 1;
+}
+
+/** When the message at `head` arrived. If it has left the log, when it was published. */
+export function grewAt(stream: TopicStream): number {
+  return stream.head > stream.floor ? batchAt(stream, stream.head).cameAt : stream.floorAt;
 }
 
 /** Describes the head of a stream. The stream must have at least one position. */

@@ -471,3 +471,21 @@ describe("a subscriber that is a whole log behind its parent", () => {
     expect(behind().timeline(5500, /graft/)).toEqual(["@5000 6: graft 2"]);
   });
 });
+
+describe("a combined announcement", () => {
+  const delayed = [
+    { head: 2, delayMs: 200 },
+    { head: 3, delayMs: 150 },
+  ];
+
+  test.for([
+    ["the first missing message was due", 1, 250, 100],
+    ["a later message was due", 2, 250, 150],
+    ["the latest batch", 1, 20, 280],
+    ["its arrival, if only the newest message is missing", 3, 250, 300],
+  ] as const)("counts the wait from the time of: %s", ([, count, quietMs, graftAt]) => {
+    const node = subscriber().batch(1, 1, { count }).run(quietMs).clear();
+    node.have(2, 4, { waitMs: 300, delayed });
+    expect(node.timeline(400, /graft/)[0]).toBe(`@${graftAt} 2: graft ${count + 1}`);
+  });
+});

@@ -99,7 +99,17 @@ export interface HaveMessage extends StreamEnd, Edge {
   readonly type: "have";
   /** How long the receiver waits for the tree before it grafts. */
   readonly waitMs: number;
+  /** The announcements that the sender has combined into this one, oldest first. */
+  readonly delayed?: readonly DelayedHead[] | undefined;
 }
+
+/** An announcement that was due `delayMs` ago. That time counts towards the receiver's wait. */
+export interface DelayedHead {
+  readonly head: number;
+  readonly delayMs: number;
+}
+
+export const MAX_DELAYED_HEADS = 5;
 
 export interface GraftMessage {
   readonly type: "graftStream";
@@ -227,14 +237,24 @@ export const BATCH_MESSAGE: MessageType<BatchMessage> = channelMessage<BatchMess
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
   BATCH_MESSAGE,
-  channelMessage<HaveMessage>(CHANNEL, 65, "have", {
-    stream,
-    head: count,
-    waitMs: uint32(),
-    ...edge,
-    number: count,
-    ageMs: count,
-  }),
+  channelMessage<HaveMessage>(
+    CHANNEL,
+    65,
+    "have",
+    {
+      stream,
+      head: count,
+      waitMs: uint32(),
+      ...edge,
+      number: count,
+      ageMs: count,
+      delayed: optional(
+        list(record<DelayedHead>({ head: count, delayMs: uint32() }), MAX_DELAYED_HEADS),
+      ),
+    },
+    undefined,
+    1,
+  ),
   channelMessage<GraftMessage>(CHANNEL, 66, "graftStream", { id: count, position: count }),
   channelMessage<GoneMessage>(CHANNEL, 67, "gone", {
     stream,

@@ -200,8 +200,11 @@ function describeMessage(message: PubSubMessage): string {
   switch (message.type) {
     case "run":
       return `batch ${range(message.position, message.count)}${reach}${message.isTree ? "" : " grafted"}`;
-    case "have":
-      return `have ${message.head}${reach}${message.isTree ? "" : ` wait ${message.waitMs}`}`;
+    case "have": {
+      const delayed = message.delayed?.map(({ head, delayMs }) => `, ${head} due ${delayMs} ago`);
+      const wait = message.isTree ? "" : ` wait ${message.waitMs}`;
+      return `have ${message.head}${reach}${wait}${delayed?.join("") ?? ""}`;
+    }
     case "gone":
       return `gone ${message.position}`;
     case "graftStream":
