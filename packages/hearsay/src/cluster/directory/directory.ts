@@ -70,6 +70,8 @@ export interface DirectoryOptions {
   readonly peers: Peers;
   /** Returns the zone of a member or of this node, or an empty string if it has no zone. */
   readonly zoneOf: (member: string) => string;
+  /** Returns a number that changes when a zone may have changed. Without it, zones are polled. */
+  readonly zonesVersion?: () => number;
   readonly degraded?: DegradedMembers;
 }
 
@@ -108,6 +110,9 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
     sessions: { fullBytes: MAX_DIRECTORY_BACKLOG_BYTES },
   });
   readonly #peers: Peers;
+  readonly #zonesVersion: (() => number) | undefined;
+  /** The result of `#zonesVersion` when the zones were last read. */
+  private zonesRead: number | undefined = undefined;
   private readonly ring: MemberRing;
   private readonly table: DirectoryTable;
   private readonly own: OwnRow;
@@ -139,13 +144,14 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
   private readonly fetched = new LazySet<string>();
   private rounds = 0;
 
-  constructor({ name, epoch, peers, zoneOf, degraded }: DirectoryOptions) {
+  constructor({ name, epoch, peers, zoneOf, zonesVersion, degraded }: DirectoryOptions) {
     const posts = this.posts;
     const ring = new MemberRing(name, peers, zoneOf, degraded);
     const table = new DirectoryTable(ring);
     const own = new OwnRow(name, epoch);
     const missing = new MissingRows(ring, table, posts);
     this.#peers = peers;
+    this.#zonesVersion = zonesVersion;
     this.ring = ring;
     this.table = table;
     this.own = own;
@@ -354,6 +360,9 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
   }
 
   #renewZones({ effects }: DirectoryContext): void {
+    const version = this.#zonesVersion?.();
+    if (version !== undefined && version === this.zonesRead) return;
+    this.zonesRead = version;
     if (!this.ring.renewZones()) return;
     this.table.forgetTrees();
     effects.signalDirectory({ type: "zonesChanged" });

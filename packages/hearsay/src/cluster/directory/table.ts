@@ -207,7 +207,7 @@ export class DirectoryTable {
     for (const key of keys) {
       const others = this.index.get(key);
       if (others === undefined) this.index.set(key, alone);
-      else if (this.#unread.get(key)?.push(peer) === undefined) this.#set(key, others.concat(peer));
+      else if (this.#unread.get(key)?.push(peer) === undefined) this.#set(key, [...others, peer]);
       this.#trees.get(key)?.add(peer);
     }
   }

@@ -81,6 +81,10 @@ export class MulticastTree {
     if (this.#ring.some(({ zone }) => zone !== this.#zone)) this.#divideIntoZones();
   }
 
+  get size(): number {
+    return this.#ring.length;
+  }
+
   /**
    * Adds a member that is not in the tree yet. The result equals a new tree that is built with this
    * member last in the list.

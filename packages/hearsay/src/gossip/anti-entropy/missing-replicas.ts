@@ -9,7 +9,7 @@
  * @see docs/protocols/anti-entropy.md#doubt
  * @module
  */
-import { DAY_MS, later, LazyMap, MINUTE_MS } from "../../core/kernel/index.ts";
+import { DAY_MS, later, LazyMap, LazySet, MINUTE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import type { MissingReplica } from "./messages.ts";
 import { MAX_MISSING } from "./wire.ts";
@@ -34,6 +34,8 @@ export class MissingReplicas {
   readonly #isLive: (name: string) => boolean;
   readonly #mayRun: MayRun;
   private readonly members = new LazyMap<string, Absentee>();
+  /** The union of all `orphans`, so that a member's leave need not visit every record. */
+  private readonly orphaned = new LazySet<string>();
   private sweptAt = -Infinity;
 
   constructor(self: string, isLive: (name: string) => boolean, mayRun: MayRun) {
@@ -50,7 +52,9 @@ export class MissingReplicas {
     const known = this.members.get(name) ?? { at, stores: new Map(), orphans: new Set<string>() };
     this.members.set(name, { ...known, address, at: at > known.at ? at : known.at });
     known.stores.set(store, isCovered);
-    if (isOrphaned) known.orphans.add(store);
+    if (!isOrphaned) return;
+    known.orphans.add(store);
+    this.orphaned.add(store);
   }
 
   /**
@@ -120,14 +124,17 @@ export class MissingReplicas {
 
   /** Called when a program has had the report that a store is orphaned. */
   onReported(store: string): void {
+    if (!this.orphaned.delete(store)) return;
     for (const { orphans } of this.members.values()) orphans.delete(store);
   }
 
   #sweep(now: Instant): void {
     this.sweptAt = now;
+    this.orphaned.clear();
     for (const [name, { at, address, stores, orphans }] of this.members) {
       if (!this.#isLive(name) && !this.#mayRun(name, address)) stores.clear();
       if (now - at >= MISSED_MS || stores.size + orphans.size === 0) this.members.delete(name);
+      else for (const store of orphans) this.orphaned.add(store);
     }
   }
 }

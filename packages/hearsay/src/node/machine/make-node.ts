@@ -131,8 +131,14 @@ export function makeNode(
     now,
     datagramBytes,
   };
-  const zoneOf = zonesOf(membership, blueprint.zoneTag);
-  const directory = new Directory({ name, epoch, peers, zoneOf, degraded: membership.degraded });
+  const directory = new Directory({
+    name,
+    epoch,
+    peers,
+    zoneOf: zonesOf(membership, blueprint.zoneTag),
+    zonesVersion: () => membership.metaChanges,
+    degraded: membership.degraded,
+  });
   const broadcast =
     configs.topics &&
     new BroadcastTenants(configs.topics, context, directory, config.maxFrameBytes);

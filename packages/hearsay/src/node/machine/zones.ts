@@ -20,7 +20,7 @@ export function zonesOf(
 ): (member: string) => string {
   if (zoneTag === false) return () => "";
   const names = zoneTag === undefined ? ZONE_TAGS : [zoneTag];
-  // The result is cached, because all zones are read every few seconds and tags seldom change.
+  // The result is cached, because all zones are read again when the tags of any member change.
   const known = new WeakMap<Uint8Array, string>();
   return (member) => {
     const meta = membership.metaOf(member);

@@ -826,18 +826,20 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const { streams, eager, lazy } = this;
     const directory = this.#directory;
     const before = topic.successor;
-    const subscribers = directory.membersWith("topic", topic.name);
-    const next =
-      subscribers.length > MAX_DIRECT ? streams.treeOf(topic).successors(1) : subscribers;
+    // The directory copies the list of a large group at the next change, if anybody has read it.
+    const subscribers = (): readonly PeerId[] => directory.membersWith("topic", topic.name);
+    const tree = streams.treeOf(topic);
+    const isLarge = tree.size > MAX_DIRECT;
+    const next = isLarge ? tree.successors(1) : subscribers();
     const successor = topic.isSubscribed ? nearest(next, directory) : undefined;
-    const isFlat = isFlatGroup(subscribers, directory);
+    const isFlat = !isLarge && isFlatGroup(next, directory);
     const hasNewSuccessor = successor !== before || newcomers.has(successor ?? NO_PEER);
     const mustAnnounce = hasNewSuccessor || (topic.isFlat && !isFlat);
     topic.successor = successor;
     topic.isFlat = isFlat;
     for (const stream of topic.streams ?? []) {
       const from = stream.isOwn && isSurvey ? 1 : stream.head + 1;
-      const changed = eager.reshape(stream, from, context, (peer) => subscribers.includes(peer));
+      const changed = eager.reshape(stream, from, context, (peer) => subscribers().includes(peer));
       for (const feed of stream.feeds) {
         if (changed.includes(feed) || newcomers.has(feed.peer))
           eager.announce(stream, feed.peer, 0, context);

@@ -58,6 +58,8 @@ export class Fates {
   /** All other members that the failure detector counts as alive. */
   readonly live: Map<string, PeerId> = new Map();
   private readonly records = new Map<string, MemberRecord>();
+  /** The `joinedAt` of each live member that has not exited, in ascending order. */
+  private readonly joinTimes: number[] = [];
   /** The processes that have certainly exited, and when this node learned of each exit. */
   private readonly exits = new LazyMap<string, Instant>();
 
@@ -94,6 +96,11 @@ export class Fates {
     });
   }
 
+  /** Whether `count` members that had joined by this time are live, and have not exited. */
+  hasRunning(count: number, time: number): boolean {
+    return (this.joinTimes[count - 1] ?? Infinity) <= time;
+  }
+
   addressOf(name: string): Address | undefined {
     return this.recordOf(name).address;
   }
@@ -122,8 +129,8 @@ export class Fates {
   onUp(name: string, peer: PeerId, address: Address, now: Instant): void {
     if (this.recordOf(name).state === "silent") this.onSuspected(name, now);
     this.live.set(name, peer);
-    this.#enter(name, "live", now);
     this.#update(name, { address, joinedAt: now, isExited: false, why: undefined });
+    this.#enter(name, "live", now);
   }
 
   onDown(name: string, hasLeft: boolean, now: Instant): void {
@@ -187,6 +194,16 @@ export class Fates {
   }
 
   #update(name: string, change: Partial<MemberRecord>): void {
-    keepRecent(this.records, name, { ...this.recordOf(name), ...change }, this.live);
+    const before = this.recordOf(name);
+    const after = { ...before, ...change };
+    keepRecent(this.records, name, after, this.live);
+    const [was, is, times] = [runningSince(before), runningSince(after), this.joinTimes];
+    if (was === is) return;
+    if (was !== undefined) times.splice(times.indexOf(was), 1);
+    if (is !== undefined) times.splice(times.findLastIndex((time) => time <= is) + 1, 0, is);
   }
+}
+
+function runningSince({ state, isExited, joinedAt }: MemberRecord): number | undefined {
+  return state === "live" && !isExited ? joinedAt : undefined;
 }

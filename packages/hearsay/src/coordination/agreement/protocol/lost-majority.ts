@@ -15,9 +15,14 @@ export class LostMajority {
   /** The members of the electorate that have failed, and have not returned. */
   private readonly failed = new LazySet<string>();
 
+  /** Whether enough members have failed for `names` to return any. It takes constant time. */
+  get isPossible(): boolean {
+    return this.failed.size > 0 && 2 * this.failed.size >= this.electorate.length;
+  }
+
   /** Returns the silent members, if they are still a majority of the electorate. */
   names(fateOf: (name: string) => Fate): string[] {
-    if (this.failed.size === 0) return [];
+    if (!this.isPossible) return [];
     const counted = this.electorate.filter(
       (name) => !this.failed.has(name) || fateOf(name) !== "dismissed",
     );

@@ -12,7 +12,7 @@
  * maybeGossipToSeed
  * @module
  */
-import { NO_PEER, restoreState, saveState } from "../../../core/kernel/index.ts";
+import { NO_PEER, PeerSet, restoreState, saveState } from "../../../core/kernel/index.ts";
 import type {
   Address,
   PeerId,
@@ -38,12 +38,13 @@ const MAX_DEAD = 4096;
 
 export class GossipTargets {
   readonly #ports: TargetPorts;
-  /** The dead members. This list holds a reference to each of them in `Peers`. */
-  private dead: PeerId[] = [];
+  /** The dead members. This set holds a reference to each of them in `Peers`. */
+  private readonly dead: PeerSet;
   private seedAddresses: readonly Address[] = [];
 
   constructor(ports: TargetPorts) {
     this.#ports = ports;
+    this.dead = new PeerSet(ports.peers);
   }
 
   /** Sets the addresses of the seeds. */
@@ -53,9 +54,9 @@ export class GossipTargets {
 
   /** Adds a peer to the dead members. */
   died(peer: PeerId): void {
-    if (this.dead.length >= MAX_DEAD) return;
+    if (this.dead.size >= MAX_DEAD || this.dead.has(peer)) return;
     this.#ports.peers.retain(peer);
-    this.dead.push(peer);
+    this.dead.add(peer);
   }
 
   /**
@@ -63,11 +64,10 @@ export class GossipTargets {
    * been forgotten.
    */
   gone(member: string): void {
-    const { peers } = this.#ports;
-    const gone = this.dead.filter((peer) => peers.nameOf(peer) === member);
-    if (gone.length === 0) return;
-    this.dead = this.dead.filter((peer) => !gone.includes(peer));
-    for (const peer of gone) peers.release(peer);
+    for (let peer; (peer = this.dead.named(member)) !== undefined;) {
+      this.dead.delete(peer);
+      this.#ports.peers.release(peer);
+    }
   }
 
   /** Picks a random live member. */
@@ -79,9 +79,9 @@ export class GossipTargets {
   others(first: PeerId | undefined, rng: Rng): PeerId[] {
     const chosen: PeerId[] = [];
     const live = this.#ports.sampler.size;
-    const dead = this.dead.length;
+    const dead = this.dead.size;
     if (dead > 0 && rng.unit() * (live + 1) < dead) {
-      const peer = this.dead[rng.below(dead)] as PeerId;
+      const peer = this.dead.all[rng.below(dead)] as PeerId;
       if (this.#ports.understands(peer)) chosen.push(peer);
     }
     const seed = this.#seed(first, live, dead, rng);

@@ -257,7 +257,7 @@ export class StateTable {
 
   #leave(state: OwnerState): void {
     this.#mix(state);
-    this.ring.splice(this.ring.indexOf(state), 1);
+    this.ring.splice(this.ring.indexOf(state, this.#indexOf(state.hash)), 1);
     this.hot.delete(state);
   }
 

@@ -187,6 +187,8 @@ export class Claims implements SuspicionEffects {
   readonly #suspected: ClaimsInit["suspected"];
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
+  /** How often the metadata of a known member, or of this node, has changed. */
+  metaChanges = 0;
 
   constructor(
     config: MembershipConfig,
@@ -719,6 +721,7 @@ export class Claims implements SuspicionEffects {
     if (!this.#local.raiseAbove(0)) return false;
     const isUpdate = !isSilentChange(self.meta, meta);
     this.#local.setMeta(meta);
+    this.metaChanges++;
     this.#declarations?.handleMember(self);
     this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
@@ -799,6 +802,7 @@ export class Claims implements SuspicionEffects {
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
     member.setClaim(aliveClaim);
+    if (isChanged) this.metaChanges++;
     const refuted = { type: "refuted", was, from } as const;
     const hasMoved = cause.type === "moved";
     const reason = previous === "suspect" && !hasMoved ? refuted : cause;

@@ -180,11 +180,13 @@ export class Watches {
     const { table, self, call, config } = this.#context;
     this.reviewAt = NEVER;
     const successors: Member[] = [];
+    let farthest = Infinity;
     for (const member of isGone(self) ? [] : table.all()) {
-      if (member === self || !this.#isWatchable(member)) continue;
+      if (member === self || this.#distanceTo(member) >= farthest) continue;
+      if (!this.#isWatchable(member)) continue;
       successors.push(member);
       successors.sort((a, b) => this.#distanceTo(a) - this.#distanceTo(b));
-      if (successors.length > WATCHED) successors.pop();
+      if (successors.length > WATCHED) farthest = this.#distanceTo(successors.pop() as Member);
     }
     const former = this.watches;
     this.watches = successors.map(

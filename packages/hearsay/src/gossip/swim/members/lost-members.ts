@@ -10,7 +10,7 @@
  * @see docs/protocols/healing.md
  * @module
  */
-import { LazyMap } from "../../../core/kernel/index.ts";
+import { LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { Address, Incarnation, Instant } from "../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import { aliveClaimAt } from "./member.ts";
@@ -37,6 +37,8 @@ const KEPT_LOST = 5;
 
 export class LostMembers {
   readonly #config: LostMembersConfig;
+  /** The names of the lost members, in the order in which they were lost. */
+  private readonly byAge = new LazySet<string>();
   /** The lost members, in the order in which they will next be contacted. */
   private readonly byName = new LazyMap<string, LostMember>();
   /** The number of members that have been declared dead so far. */
@@ -60,17 +62,17 @@ export class LostMembers {
    */
   add({ name, address, incarnation }: Member, now: Instant): boolean {
     this.losses++;
-    this.byName.delete(name);
+    this.remove(name);
     const fresh = { name, address, incarnation, lostAt: now, tries: 0, triedAt: undefined };
     this.byName.set(name, fresh);
+    this.byAge.add(name);
     if (this.byName.size <= this.#config.maxLost) return false;
-    let longest = fresh as LostMember;
-    for (const lost of this.byName.values()) if (lost.lostAt < longest.lostAt) longest = lost;
-    return this.byName.delete(longest.name);
+    return this.remove(this.byAge.values().next().value as string);
   }
 
   /** Removes a member that has returned or left, so that it is no longer contacted. */
   remove(name: string): boolean {
+    this.byAge.delete(name);
     return this.byName.delete(name);
   }
 
@@ -83,7 +85,10 @@ export class LostMembers {
       if (taken.length >= count) break;
       this.byName.delete(lost.name);
       const isOld = now - lost.lostAt > reconnectTimeoutMs;
-      if (isOld && this.byName.size >= KEPT_LOST) continue;
+      if (isOld && this.byName.size >= KEPT_LOST) {
+        this.remove(lost.name);
+        continue;
+      }
       const tried = { ...lost, tries: lost.tries + 1, triedAt: now };
       this.byName.set(lost.name, tried);
       taken.push(tried);

@@ -66,10 +66,13 @@ function hasLostSeeds({ seeds, hasLiveSeed }: NodeFacts["cluster"]): boolean {
  */
 export function callsForLostMembers({ cluster, self }: NodeFacts): boolean {
   if (cluster.seeds.has(cluster.address)) return false;
-  if (!cluster.lacksCallers && cluster.lostMajority.length === 0) return false;
+  const { lacksCallers } = cluster;
+  if (!lacksCallers && !cluster.mayHaveLostMajority) return false;
   const goesFirst = (name: string): boolean =>
-    name < self && !cluster.seeds.has(cluster.addressOf(name));
-  return cluster.participants.filter(goesFirst).length < CALLERS;
+    name < self && cluster.participates(name) && !cluster.seeds.has(cluster.addressOf(name));
+  // Most nodes find enough earlier names at once, and need not list the lost members.
+  const earlier = cluster.live.keys().filter(goesFirst).take(CALLERS).toArray();
+  return earlier.length < CALLERS && (lacksCallers || cluster.lostMajority.length > 0);
 }
 
 /**

@@ -237,6 +237,9 @@ export class ScriptedSessions extends Script<Sessions> {
       get size() {
         return links.size;
       },
+      get upPeers() {
+        return [...links].flatMap(([peer, { isUp }]) => (isUp ? peer : []));
+      },
       get isFull() {
         return links.size >= maxLinks;
       },
