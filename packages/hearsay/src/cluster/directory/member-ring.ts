@@ -5,6 +5,7 @@
 import { HAS_DIRECTORY, LazyMap, PeerSet } from "../../core/kernel/index.ts";
 import type { DegradedMembers, MemberPlaces, PeerId, Peers } from "../../core/kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../../core/multicast/index.ts";
+import type { Place } from "../../core/multicast/index.ts";
 
 export class MemberRing implements MemberPlaces {
   zone = "";
@@ -18,8 +19,8 @@ export class MemberRing implements MemberPlaces {
   private readonly members: PeerSet;
   /** The zone of each member that has one. */
   private readonly zones = new LazyMap<PeerId, string>();
-  /** A cache of ring distances, which stays empty until a protocol needs a tree. */
-  readonly #distances = new LazyMap<PeerId, number>();
+  /** A cache of places, which stays empty until a protocol needs a tree. */
+  readonly #places = new LazyMap<PeerId, Place>();
   #tree: MulticastTree | undefined;
 
   constructor(
@@ -67,11 +68,16 @@ export class MemberRing implements MemberPlaces {
   }
 
   distanceTo(peer: PeerId): number {
-    let distance = this.#distances.get(peer);
-    if (distance !== undefined || !this.has(peer)) return distance ?? 0;
-    distance = (ringPlaceOf(this.#peers.nameOf(peer)) - this.#place + WHOLE_RING) % WHOLE_RING;
-    this.#distances.set(peer, distance);
-    return distance;
+    return this.placeOf(peer).distance;
+  }
+
+  placeOf(peer: PeerId): Place {
+    const known = this.#places.get(peer);
+    if (known !== undefined || !this.has(peer)) return known ?? { peer, zone: "", distance: 0 };
+    const ahead = ringPlaceOf(this.#peers.nameOf(peer)) - this.#place + WHOLE_RING;
+    const place = { peer, zone: this.zoneOf(peer), distance: ahead % WHOLE_RING };
+    this.#places.set(peer, place);
+    return place;
   }
 
   isDegraded(peer: PeerId): boolean {
@@ -99,7 +105,7 @@ export class MemberRing implements MemberPlaces {
     this.#tree?.remove(peer);
     this.members.delete(peer);
     this.zones.delete(peer);
-    this.#distances.delete(peer);
+    this.#places.delete(peer);
   }
 
   /** Reads the zones again. Returns whether any zone has changed. */
@@ -116,6 +122,7 @@ export class MemberRing implements MemberPlaces {
   #renewZoneOf(peer: PeerId): boolean {
     const zone = this.#lookUpZone(this.#peers.nameOf(peer));
     if (zone === this.zoneOf(peer)) return false;
+    this.#places.delete(peer);
     if (zone === "") this.zones.delete(peer);
     else this.zones.set(peer, zone);
     return true;

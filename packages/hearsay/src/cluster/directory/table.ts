@@ -8,6 +8,7 @@
 import { later, LazyMap, NO_PEER, OUTAGE_MS } from "../../core/kernel/index.ts";
 import type { DirectoryKind, Instant, PeerId } from "../../core/kernel/index.ts";
 import { MAX_DIRECT, MulticastTree, ringPlaceOf } from "../../core/multicast/index.ts";
+import { KeySets } from "./key-sets.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryContext, DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
@@ -36,7 +37,8 @@ const NOBODY: readonly PeerId[] = [];
 interface KeptRow {
   run: number;
   version: number;
-  readonly keys: Set<string>;
+  /** Only `KeySets` may change it. */
+  keys: Set<string>;
   /** The member's peer, or `NO_PEER` while the member is absent. */
   peer: PeerId;
 }
@@ -44,6 +46,7 @@ interface KeptRow {
 export class DirectoryTable {
   readonly #ring: MemberRing;
   private readonly rows = new LazyMap<string, KeptRow>();
+  private readonly keySets = new KeySets();
   private readonly index = new LazyMap<string, readonly PeerId[]>();
   /**
    * The member lists of large groups that no caller has received since they were last copied. These
@@ -189,14 +192,16 @@ export class DirectoryTable {
   }
 
   #open(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
-    const added = keys.filter((key) => !row.keys.has(key) && row.keys.add(key));
+    const added = [...new Set(keys)].filter((key) => !row.keys.has(key));
+    row.keys = this.keySets.change(row.keys, [], added);
     if (row.peer === NO_PEER) return;
     this.#list(row.peer, added);
     report(row.peer, keys, { isOpen: true }, context);
   }
 
   #close(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
-    const closed = keys.filter((key) => row.keys.delete(key));
+    const closed = [...new Set(keys)].filter((key) => row.keys.has(key));
+    row.keys = this.keySets.change(row.keys, closed, []);
     if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, false, context);
   }
 

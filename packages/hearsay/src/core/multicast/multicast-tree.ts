@@ -41,10 +41,15 @@ const MAX_DIRECT_IN_PART = 4;
  */
 const DETOUR_FANOUT = 8;
 
-interface Place {
+export interface Place {
   readonly peer: PeerId;
   readonly zone: string;
   readonly distance: number;
+}
+
+interface TreePlaces extends MemberPlaces {
+  /** Returns a place that all trees share, which saves an object for each member and tree. */
+  placeOf?(peer: PeerId): Place;
 }
 
 /**
@@ -61,7 +66,7 @@ const NO_BRANCHES: readonly Branch[] = [];
 const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 
 export class MulticastTree {
-  readonly #places: MemberPlaces;
+  readonly #places: TreePlaces;
   readonly #zone: string;
   /** All members, sorted by increasing distance. */
   readonly #ring: Place[];
@@ -73,7 +78,7 @@ export class MulticastTree {
   #fromOrigin: readonly Branch[] | undefined;
 
   /** @param members the group, without this node */
-  constructor(members: Iterable<PeerId>, places: MemberPlaces = NO_PLACES) {
+  constructor(members: Iterable<PeerId>, places: TreePlaces = NO_PLACES) {
     this.#places = places;
     this.#zone = places.zone;
     this.#ring = Array.from(members, (peer) => this.#placeOf(peer));
@@ -177,7 +182,14 @@ export class MulticastTree {
   }
 
   #placeOf(peer: PeerId): Place {
-    return { peer, zone: this.#places.zoneOf(peer), distance: this.#places.distanceTo(peer) };
+    const places = this.#places;
+    return (
+      places.placeOf?.(peer) ?? {
+        peer,
+        zone: places.zoneOf(peer),
+        distance: places.distanceTo(peer),
+      }
+    );
   }
 
   #divideIntoZones(): void {

@@ -21,6 +21,7 @@ import { utf8Size } from "../../../core/codec/index.ts";
 import { later, NEVER, stateClass } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { StateConfig } from "./config.ts";
+import { EntryList } from "./entry-list.ts";
 import type { DeltaEntry, OwnerDelta } from "./wire.ts";
 
 /** An owner's key with its value. It is immutable: a write creates a new entry. */
@@ -49,6 +50,7 @@ export type DeltaRefusal = "staleDelta" | "gapInDelta" | "disorderedDelta" | "ow
  * and the timestamps.
  */
 const ENTRY_BYTES = 32;
+const NONE_DELETED = { keys: 0, bytes: 0 } as const;
 
 export class OwnerState {
   static {
@@ -63,9 +65,9 @@ export class OwnerState {
   floor = 0;
   bytes = 0;
   /** The number of tombstones, and the bytes that they use. */
-  deleted = { keys: 0, bytes: 0 };
+  deleted: { readonly keys: number; readonly bytes: number } = NONE_DELETED;
   /** All entries, including tombstones. */
-  readonly entries: Map<string, StateEntry> = new Map();
+  entries: EntryList<StateEntry> = new EntryList();
 
   constructor(owner: string, generation: number) {
     this.owner = owner;
@@ -178,7 +180,7 @@ export class OwnerState {
       changes.push({ before, after });
     }
     for (const before of old?.values() ?? []) {
-      if (!this.entries.has(before.key)) changes.push({ before, after: undefined });
+      if (this.entries.get(before.key) === undefined) changes.push({ before, after: undefined });
     }
     if (isNewGeneration) this.floor = 0;
     this.generation = delta.generation;
@@ -188,11 +190,11 @@ export class OwnerState {
   }
 
   /** Removes all entries and returns them, so that the caller can replace them. */
-  private clear(): Map<string, StateEntry> {
-    const old = new Map(this.entries);
-    this.entries.clear();
+  private clear(): EntryList<StateEntry> {
+    const old = this.entries;
+    this.entries = new EntryList();
     this.bytes = 0;
-    this.deleted = { keys: 0, bytes: 0 };
+    this.deleted = NONE_DELETED;
     return old;
   }
 
@@ -237,14 +239,14 @@ export class OwnerState {
 
   private put(entry: StateEntry): void {
     this.remove(entry.key);
-    this.entries.set(entry.key, entry);
+    this.entries.add(entry);
     this.count(entry, 1);
   }
 
   private remove(key: string): void {
     const entry = this.entries.get(key);
     if (entry === undefined) return;
-    this.entries.delete(key);
+    this.entries.delete(entry);
     this.count(entry, -1);
   }
 
@@ -252,8 +254,7 @@ export class OwnerState {
     const bytes = sign * entryBytes(entry);
     this.bytes += bytes;
     if (entry.value !== undefined) return;
-    this.deleted.keys += sign;
-    this.deleted.bytes += bytes;
+    this.deleted = { keys: this.deleted.keys + sign, bytes: this.deleted.bytes + bytes };
   }
 }
 

@@ -220,7 +220,7 @@ test("a key whose deletion is forgotten does not stay with one who hears of the 
   // Both deltas were made for a node without state; the earlier one arrived first.
   peer.apply(early, STATE_DEFAULTS, at(101));
   const changes = peer.apply(reported(0), STATE_DEFAULTS, at(102));
-  expect([...peer.entries.keys()]).toEqual(["stays"]);
+  expect(Array.from(peer.entries.values(), ({ key }) => key)).toEqual(["stays"]);
   expect(changes).toMatchObject([
     { after: { key: "stays" } },
     { before: { key: "k" }, after: undefined },
