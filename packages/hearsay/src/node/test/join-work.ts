@@ -73,7 +73,7 @@ function nodeAmong(size: number): Record<string, () => number> {
     while (machine.deadline <= now) machine.handle({ type: "timeout" }, now, rng, effects);
     for (const effect of effects.take()) {
       if (effect.type !== "datagram" || silent.has(effect.to)) continue;
-      const { type, seq } = effect.packet.first?.message as { type: string; seq: number };
+      const { type, seq } = (effect.packet.first?.message ?? {}) as { type?: string; seq?: number };
       if (type === "ping") hear(encode(ACK, { type: "ack", seq } as never), effect.to);
     }
   }

@@ -171,14 +171,14 @@ describe("garbage", () => {
  * received.
  */
 function violation(p: OwnerState, q: OwnerState): string | undefined {
-  for (const [key, { version, value }] of p.entries) {
+  for (const { key, version, value } of p.entries.values()) {
     const held = q.entries.get(key);
     if (version > q.version || version <= q.floor) continue;
     if (held?.version === version && held.value === value) continue;
     if (held !== undefined && held.version > version) continue;
     return `${key}@${version} is not known to who stands at ${q.version}`;
   }
-  for (const [key, { version, value }] of q.entries) {
+  for (const { key, version, value } of q.entries.values()) {
     const latest = p.entries.get(key);
     if (latest !== undefined || value === undefined || q.version < p.version) continue;
     return `${key}@${version} lives on where it was deleted`;
