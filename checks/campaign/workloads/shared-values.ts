@@ -99,7 +99,8 @@ export class SharedValues<Value extends Shared, Contents> {
       entry.replica.closedMs = Math.min(entry.replica.closedMs, this.#history.now());
       return app.call(`${name}.close()`, () => entry.replica.value.close());
     };
-    const reserved = new Set<string>();
+    /** The values that an action is closing. Each promise resolves when the name is free again. */
+    const reserved = new Map<string, Promise<void>>();
     let isHeld = false;
     return {
       hold: async () => isHeld || ((isHeld = true), acquire(prefix).ready),
@@ -116,16 +117,20 @@ export class SharedValues<Value extends Shared, Contents> {
       },
       exclusively: async (name, act) => {
         if (open.has(name)) return;
-        reserved.add(name);
+        const freed = Promise.withResolvers<void>();
+        reserved.set(name, freed.promise);
         const { replica } = acquire(name);
         replica.closedMs = this.#history.now();
         await act(replica);
         await release(name);
         reserved.delete(name);
+        freed.resolve();
       },
       finish: () => {
         const names = new Set(this.replicas.map(({ name }) => name));
-        return Promise.all(names.values().map((name) => acquire(name).ready));
+        const reopen = (name: string): Promise<Call> =>
+          reserved.get(name)?.then(() => reopen(name)) ?? acquire(name).ready;
+        return Promise.all(names.values().map(reopen));
       },
       read: () => {
         for (const { replica } of open.values()) this.#read(replica, this.#history.now(), [], true);
