@@ -6,7 +6,7 @@
 import { bytes, utf8Size } from "../../../../hearsay/src/core/codec/index.ts";
 import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import { optionError } from "../../../../hearsay/src/core/kernel/index.ts";
+import { isBytes, optionError } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { ValueField } from "../../../../hearsay/src/gossip/crdt/index.ts";
 import { MAX_KEY_BYTES, MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 import type { Entry } from "./entry.ts";
@@ -31,8 +31,7 @@ export function valueField<V>(
 
 /** Whether a codec has made bytes of something else, at any depth, as it does of a string. */
 export function hasForgedBytes(given: unknown, copy: unknown): boolean {
-  if (copy instanceof Uint8Array)
-    return !ArrayBuffer.isView(given) || given.byteLength !== copy.length;
+  if (isBytes(copy)) return !ArrayBuffer.isView(given) || given.byteLength !== copy.length;
   if (typeof copy !== "object" || copy === null) return false;
   return Object.entries(copy).some(([name, part]) => {
     const givenPart = (given as Record<string, unknown> | undefined)?.[name];
