@@ -85,7 +85,11 @@ export function channelMessage<M extends Message>(
   added = 0,
 ): WireMessage<M> {
   if (typeof channel !== "string")
-    throw optionError("channel", 'a channel, such as channel("q")', channel);
+    throw optionError(
+      "channel",
+      'a letter such as "q", from channel() of "hearsay/kernel"',
+      channel,
+    );
   checkInteger("kind", kind, 0, 0xff);
   checkTable(fields);
   const prefix = [TYPE_BYTE.user, channel.charCodeAt(0), kind];

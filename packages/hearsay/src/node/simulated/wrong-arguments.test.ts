@@ -54,7 +54,7 @@ const FACTORY = "(context) => new RumorMongering(context)";
 
 test.each<[string, () => unknown, string]>([
   ["a kind of 300", () => channelMessage(q, 300, "a", {}), "0..255"],
-  ["a message without a channel", () => channelMessage(wrong(), 1, "a", {}), 'channel("q")'],
+  ["a message without a channel", () => channelMessage(wrong(), 1, "a", {}), "channel()"],
   ["a message without fields", () => channelMessage(q, 1, "a", wrong()), "{ key: text(64) }"],
   [
     "a string as a field",
