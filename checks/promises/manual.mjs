@@ -6,7 +6,7 @@
  * because the checks in `../packages/` run today's manual.
  * @module
  */
-import { existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, run } from "../gate/programs.mjs";
@@ -72,6 +72,10 @@ export async function checkManual({ name, work }, assertions) {
   for (const [path, before, after] of UPGRADE_STEPS) {
     const text = read(join(work, path));
     if (text !== undefined) writeFileSync(join(work, path), text.replace(before, after));
+  }
+  for (const file of OTHER_FIGURES) {
+    const output = join("examples", file.replace(/\.ts$/u, ".out"));
+    if (existsSync(join(work, output))) copyFileSync(join(root, output), join(work, output));
   }
   const pages = pagesIn(work);
   await checkTypedExamples(new Map([...pages].filter((page) => isTyped(...page))), assertions);
@@ -160,7 +164,7 @@ function isTyped(path, markdown) {
  */
 function exampleIn(top, file) {
   const path = join(top, "examples", file);
-  const output = OTHER_FIGURES.has(file) ? "" : read(path.replace(/\.ts$/u, ".out"));
+  const output = read(path.replace(/\.ts$/u, ".out"));
   return JSON.stringify([withoutComments(read(path) ?? ""), output]);
 }
 
