@@ -34,14 +34,14 @@ export class Doubts {
     if (input.type === "declare" && input.kind === (input.isOpen ? "idle" : "store"))
       this.missing.uncover(input.name);
     if (input.type !== "changed" || input.kind !== "store") return;
-    const { peers, replicas, stores } = this.#parts;
+    const { peers, replicas } = this.#parts;
     const { peer, names, isOpen, hasFailed } = input;
     const idle = new Set(input.idle);
     for (const store of names) {
       if (isOpen) this.missing.onFound(store, peers.nameOf(peer));
       else if (hasFailed !== true) this.missing.onReported(store);
       else {
-        const isOrphaned = stores.get(store) === undefined && replicas.of(store).length === 0;
+        const isOrphaned = !this.#hasCopy(store) && replicas.of(store).length === 0;
         if (isOrphaned || !idle.has(store))
           this.missing.add(store, this.#recordOf(peer, this.#isInUse(store)), now, isOrphaned);
       }
@@ -88,11 +88,17 @@ export class Doubts {
     return returned.length === 0 ? used : [...new Set([...used, ...returned])];
   }
 
+  /** A store that still searches for its contents is no replica, even if it is a spare. */
+  #hasCopy(store: string): boolean {
+    const row = this.#parts.stores.get(store);
+    return row !== undefined && row.comparison.search?.isActive() !== true;
+  }
+
   /** Whether a program uses this node's copy, and has finished opening it. */
   #isInUse(store: string): boolean {
-    const row = this.#parts.stores.get(store);
-    if (row === undefined || row.store.isSpare === true) return false;
-    return row.comparison.search?.isActive() !== true && !this.#parts.replicas.isIdleHere(store);
+    const { stores, replicas } = this.#parts;
+    if (stores.get(store)?.store.isSpare === true) return false;
+    return this.#hasCopy(store) && !replicas.isIdleHere(store);
   }
 
   #recordOf(peer: PeerId, isCovered: boolean): MissingReplica {
