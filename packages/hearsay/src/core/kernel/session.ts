@@ -47,8 +47,8 @@ export type SessionEnd =
   /** The cluster has declared the peer dead, or has forgotten it. */
   | "dead"
   /**
-   * The peer's address refuses connections, including those of other members, so the process has
-   * exited.
+   * The peer's address refuses connections, including those of other members. The process has
+   * exited, unless a proxy or a firewall refuses them.
    */
   | "refused"
   /**

@@ -1,6 +1,6 @@
 /** The closing replica's side of a hand-over. The test answers for the replicas 1 and 2. */
 import { expect, test } from "vitest";
-import type { Instant, NodeSignal, PeerId } from "../../core/kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, SessionInput } from "../../core/kernel/index.ts";
 import { HandOvers } from "./hand-overs.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
 
@@ -13,6 +13,7 @@ class ClosingReplica {
     partner: "1",
   };
   readonly machine: HandOvers;
+  readonly dead = new Set<number>();
   isLoading = false;
   now = 0 as Instant;
   #ticket = 0;
@@ -47,6 +48,7 @@ class ClosingReplica {
         named() {},
         candidates: () => [...listed, ...strangers],
         lists: () => true,
+        isMember: (peer: number) => !this.dead.has(peer),
       },
       unlisted: { sample: () => [] },
       turn() {},
@@ -68,6 +70,13 @@ class ClosingReplica {
       peer as PeerId,
       this as never,
     );
+    this.runUntil(this.now);
+    return this;
+  }
+
+  refuseConnection(peer: number): this {
+    const input = { type: "sessionDown", peer, reason: "refused" } as SessionInput;
+    this.machine.onSession(input, this as never);
     this.runUntil(this.now);
     return this;
   }
@@ -103,6 +112,22 @@ test("other members are asked to keep a spare only when no replica accepts", () 
   expect(replica.answer(1, "refused").answer(2, "complete").runUntil()).toMatch(
     /^ask 1, ask 2, (?:ask 3, )?done at 500$/u,
   );
+});
+
+test("a member that refuses connections is asked again after a pause, and others at once", () => {
+  const replica = new ClosingReplica([1], [2]).begin().refuseConnection(1).answer(2, "refused");
+  expect(replica.runUntil(200)).toBe("ask 1, ask 2");
+  expect(replica.runUntil(250)).toBe("ask 1, ask 2, ask 1");
+  expect(replica.answer(1, "complete").unreplicated.successors).toEqual(["1"]);
+});
+
+test.for([
+  [true, "ask 1, done at 50"],
+  [false, "ask 1, loss at 200"],
+] as const)("a refused connection is a loss unless the member is dead: %s", ([isDead, log]) => {
+  const replica = new ClosingReplica([1]).begin(200).refuseConnection(1);
+  if (isDead) replica.dead.add(1);
+  expect(replica.runUntil()).toBe(log);
 });
 
 test("a confirmation does not cover later writes", () => {

@@ -80,7 +80,7 @@ describe("a hand-over", () => {
     ["the map stays open after all", (node) => node.ending(false)],
     ["the map is closed", (node) => node.close()],
     ["the only replica closes the map", (node) => node.listed(1, false)],
-    ["the only replica has exited", (node) => node.sessionDown(1, "refused")],
+    ["the only replica is dead", (node) => node.sessionDown(1, "dead")],
   ])("ends at once when %s", ([, act]) => {
     expect(outcome(act(handOver(writer(1))))).toMatchObject([DONE]);
   });
