@@ -3,7 +3,8 @@
  * apart from its latest writes, and a `close()` that cannot transfer its data reports that.
  * @module
  */
-import type { Instance } from "../run/history.ts";
+import { overlaps } from "../run/history.ts";
+import type { Call, Instance } from "../run/history.ts";
 import type { Conditions } from "./conditions.ts";
 
 /** In a calm cluster, a write has its second copy after this time. */
@@ -25,8 +26,26 @@ export function isKept(given: Conditions, { fromMs, copiedMs }: Datum, atMs: num
     const { endMs, exitMs, isCrash } = instance;
     if (exitMs < fromMs || atMs < endMs) return true;
     if (isCrash) return copiedMs <= endMs && isOnlyCrash(given, instance);
-    return hasHandedOver(given, instance) || isOnDisk(given, instance, atMs);
+    const isHandedOver = hasHandedOver(given, instance) && !meetsOldBug(given, instance);
+    return isHandedOver || isOnDisk(given, instance, atMs);
   });
+}
+
+/**
+ * Whether the code of 0.9 may have dropped a map during this close, which no later release can
+ * prevent. A closing node of 0.9 takes a refused connection for an exit. Its successor of 0.9 discards
+ * the map if the program opens the map and closes it before it is ready.
+ */
+function meetsOldBug(given: Conditions, { release, closeMs, exitMs }: Instance): boolean {
+  const { faults, calls } = given.history;
+  const isRefused = faults.some((it) => it.kind === "proxy" && overlaps(it, closeMs, exitMs));
+  const isClosedEarly = ({ by, what, error, settledMs }: Call): boolean =>
+    by.release === "previous" &&
+    what.endsWith(".ready()") &&
+    error?.code === "ERR_STATE" &&
+    closeMs <= settledMs &&
+    settledMs <= Math.min(exitMs, by.endMs);
+  return release === "previous" && (isRefused || calls.some(isClosedEarly));
 }
 
 /** Whether an instance closed without a report, while an instance that it had met stayed. */

@@ -146,3 +146,7 @@ export function hasDefaultOptions(service: Service): boolean {
     (name) => service[name] === DEFAULT_SERVICE[name],
   );
 }
+
+export function hasNoSeeds({ find }: Service, machine: string): boolean {
+  return find === "join" || (find === "first" && machine === "m1");
+}

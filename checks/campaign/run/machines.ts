@@ -11,7 +11,7 @@ import { resolveNodeOptions } from "hearsay/internal";
 import { VirtualArbiter, VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
 import { previousGossip, previousNodes } from "../../promises/simulated.mjs";
-import { hasDatabase, isStatic, seedMachines } from "../plan/plan.ts";
+import { hasDatabase, hasNoSeeds, isStatic, seedMachines } from "../plan/plan.ts";
 import type { Service } from "../plan/plan.ts";
 import { App } from "./app.ts";
 import { History, Instance } from "./history.ts";
@@ -83,9 +83,8 @@ export class Machines {
 
   /** The configured addresses of an instance. */
   seedsOf({ machine }: Instance): readonly string[] {
-    const { find } = this.#service;
-    const isBare = find === "join" || (find === "first" && machine === "m1");
-    return isBare ? [] : [...seedMachines(this.#service).map(addressOf), ...this.retired];
+    if (hasNoSeeds(this.#service, machine)) return [];
+    return [...seedMachines(this.#service).map(addressOf), ...this.retired];
   }
 
   /** The machine exists as soon as this method returns. The promise resolves when `main` has begun. */

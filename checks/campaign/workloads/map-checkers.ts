@@ -6,8 +6,8 @@
 import { clockErrorMs, skewMs } from "../conditions/clocks.ts";
 import type { Conditions } from "../conditions/conditions.ts";
 import { isKept, SPREAD_MS } from "../conditions/copies.ts";
-import { isStatic } from "../plan/plan.ts";
-import { describeCall, hasSucceeded, ms } from "../run/history.ts";
+import { hasNoSeeds, isStatic } from "../plan/plan.ts";
+import { describeCall, hasSucceeded, ms, overlaps } from "../run/history.ts";
 import type { Call, History } from "../run/history.ts";
 import type { Checker, Violation, Workload } from "../run/workload.ts";
 import { isOpen } from "./shared-values.ts";
@@ -189,6 +189,18 @@ export function mapCheckers(record: MapRecord): Record<string, Checker> {
           given().mayBeApart(by, fromMs, atMs),
         );
         if (mayBeApart && !values.isDurable) continue;
+        // A node of 0.9 without seeds calls its empty maps complete at its start, also to its peers.
+        const isMisled = history.instances.some(
+          (it) =>
+            it.release === "previous" &&
+            hasNoSeeds(history.service, it.machine) &&
+            overlaps(
+              { fromMs: it.startMs, toMs: Math.min(it.readyMs + SPREAD_MS, it.exitMs) },
+              fromMs,
+              atMs,
+            ),
+        );
+        if (isMisled && !values.isDurable) continue;
         // No member can know of a replica that was opened behind a partition, and an instance that
         // discovery has dropped no longer counts.
         const faults = given()
