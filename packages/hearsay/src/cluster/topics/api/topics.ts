@@ -6,6 +6,7 @@
 import type { Delivered, PublishRefused } from "../../../gossip/broadcast/index.ts";
 import { unpackPayloads } from "../../../gossip/broadcast/packed-payloads.ts";
 import {
+  CONVERGENCE_MS,
   freeSpent,
   HearsayError,
   later,
@@ -241,6 +242,12 @@ export class Topics implements Subsystem, TopicOwner {
     this.#undeclared.add(name);
   }
 
+  onStart(topic: string): void {
+    const at = this.host.running?.driver.resumedAt ?? -Infinity;
+    if (this.clock.now() - at < CONVERGENCE_MS)
+      this.publications.command({ type: "resumed", topic, at });
+  }
+
   onReaders(topic: string, behind: ReadersBehind, isFull: boolean): void {
     this.publications.credits.onReaders(topic, behind !== "none");
     this.publications.command({ type: "readers", topic, behind, isFull });
@@ -317,6 +324,7 @@ export class Topics implements Subsystem, TopicOwner {
   #begin(topic: Topic): void {
     this.#unopenedCounts.delete(topic.name);
     topic.begin();
+    if (!topic.options.history) this.onStart(topic.name);
     topic.shareHistory(this.receivers(topic.name));
     this.reconsider(topic.name);
     const node = this.host.running as TopicNode | undefined;

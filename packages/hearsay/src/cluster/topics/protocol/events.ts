@@ -31,6 +31,8 @@ export type PubSubCommand =
       /** The start of a subscription that wants no history. */
       readonly since?: number | undefined;
     }
+  /** Says that a further subscription without history has begun after a pause, which ended `at`. */
+  | { readonly type: "resumed"; readonly topic: string; readonly at: number }
   /** Says that subscribers on this node have received all of its own messages so far. */
   | { readonly type: "ownRead"; readonly topic: string }
   /** Asks the directory for the subscribers, before the first publication. */

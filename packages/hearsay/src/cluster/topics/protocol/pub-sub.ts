@@ -315,6 +315,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "subscribe":
         this.#subscribe(command.topic, command.isSubscribed, command.since ?? -Infinity, context);
         return this.handOvers.reviewAll(context);
+      case "resumed": {
+        const topic = this.streams.topic(command.topic);
+        if (topic?.isSubscribed === true) topic.resumedAt = command.at;
+        return;
+      }
       case "ownRead":
         for (const own of this.#ownStreams(command.topic)) own.delivered = headNumber(own);
         return;
@@ -646,7 +651,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       isPaced: stream.isPaced,
       trace,
     };
-    this.starts.deliver(stream, position, event, topic.since, context);
+    this.starts.deliver(stream, position, event, topic, context);
   }
 
   /**
@@ -741,6 +746,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     topic.isSubscribed = isSubscribed;
     topic.readyAt = NEVER;
     topic.since = since;
+    topic.resumedAt = -Infinity;
     context.effects.signalDirectory({ type: "declare", kind: "topic", name, isOpen: isSubscribed });
     if (isSubscribed) {
       this.unsettled.add(name);

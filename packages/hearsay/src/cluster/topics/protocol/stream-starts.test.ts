@@ -73,6 +73,26 @@ describe("a subscriber without history", () => {
   });
 });
 
+describe("a further subscription after a pause", () => {
+  const resume = (node: ScriptedPubSub): ScriptedPubSub =>
+    node.command({ type: "resumed", topic: "t", at: node.now });
+
+  test("asks once, and the earlier subscription gets the old batches", () => {
+    const node = subscribe().batch(PUBLISHER, 1, { hops: 1 }).run(9000).clear();
+    expect(resume(node).batch(PUBLISHER, 2, { hops: 1 }).take(LINES)).toEqual([
+      "20: older than 250",
+    ]);
+    node.receive(PUBLISHER, answer(250, 2, 8000)).batch(PUBLISHER, 3);
+    expect(node.take(LINES)).toEqual(["received 102", "received 103"]);
+  });
+
+  test("asks again if the answer for the earlier subscription has waited too", () => {
+    const node = resume(subscribe().batch(1, 1).run(3000).clear()).batch(1, 2);
+    expect(node.receive(1, answer(250, 0, 0)).take(LINES)).toEqual(["received 101", ASKED]);
+    expect(node.receive(1, answer(250, 2, 2000)).take(LINES)).toEqual(["received 102"]);
+  });
+});
+
 test("a publisher names its last position that is older than the query's age", () => {
   const node = publisher([1]).publish(2).run(9000).publish();
   node.receive(1, query(250, [], node.id)).receive(1, query(9000, ["n2"], node.id));

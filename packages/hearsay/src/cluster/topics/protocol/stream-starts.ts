@@ -10,6 +10,10 @@
  *
  * The query travels back along the stream's path, so it needs no new connection. Without an answer,
  * the held batches are delivered, because they may be new.
+ *
+ * A further subscription asks again only if it begins after a pause of this process, because the
+ * query delays the earlier subscriptions. These still need the old batches, which therefore pass with
+ * their corrected age.
  * @see docs/protocols/publish-subscribe.md#subscriptions-without-history
  * @module
  */
@@ -17,8 +21,8 @@ import { CONVERGENCE_MS, later, LazyMap, NEVER, NO_PEER } from "../../../core/ke
 import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import type { BatchReceived } from "./events.ts";
 import { lastOlderThan } from "./stream.ts";
-import type { TopicStream } from "./stream.ts";
-import type { TopicStreams } from "./streams.ts";
+import type { StreamStart, TopicStream } from "./stream.ts";
+import type { TopicRow, TopicStreams } from "./streams.ts";
 import { MAX_QUERY_RELAYS } from "./wire.ts";
 import type { PubSubContext, StartAnswer, StartQuery } from "./wire.ts";
 
@@ -84,21 +88,32 @@ export class StreamStarts {
     stream: TopicStream,
     position: number,
     event: BatchReceived,
-    since: number,
+    topic: TopicRow,
     context: PubSubContext,
   ): void {
     const { now, effects } = context;
+    const since = latestStartOf(topic);
     if (since === -Infinity) return effects.notify(event);
-    if (stream.start !== undefined)
-      return position < stream.start ? undefined : effects.notify(event);
-    const { id } = stream.name;
-    let doubt = this.doubts.get(id);
+    const {
+      start,
+      name: { id },
+    } = stream;
+    let doubt = this.doubts.size === 0 ? undefined : this.doubts.get(id);
     if (doubt === undefined) {
-      if (now - event.ageMs < since) return;
+      if (start !== undefined && position < start.position) {
+        const ageMs = Math.max(event.ageMs, Math.ceil(now - start.publishedAt));
+        return now - ageMs < topic.since
+          ? undefined
+          : effects.notify<BatchReceived>({ ...event, ageMs });
+      }
+      if (start?.since === since) return effects.notify(event);
+      const publishedAt = now - event.ageMs;
+      if (publishedAt < since) return publishedAt < topic.since ? undefined : effects.notify(event);
       // A publisher sends to a first subscription only after that subscription has begun.
-      const isNew = !this.hasUnsubscribed && event.hops === 1 && event.ageMs <= SLACK_MS;
+      const isFirst = !this.hasUnsubscribed && since === topic.since;
+      const isNew = isFirst && event.hops === 1 && event.ageMs <= SLACK_MS;
       if (isNew || !this.#knowsQueries(stream.source)) {
-        stream.start = position;
+        stream.start = allNew(since);
         return effects.notify(event);
       }
       const until = later(now, CONVERGENCE_MS);
@@ -138,8 +153,10 @@ export class StreamStarts {
     const doubt = this.doubts.get(id);
     if (doubt?.olderThanMs !== olderThanMs) return;
     const isAllNew = position < (doubt.batches[0] as HeldBatch).position;
-    if (isAllNew || context.now - ageMs < doubt.since)
-      return this.release(id, context, position + 1);
+    const { since } = doubt;
+    const publishedAt = context.now - ageMs;
+    if (isAllNew || publishedAt < since)
+      return this.release(id, context, { since, position: position + 1, publishedAt });
     // The round trip took longer than the slack, so the position may be a new message.
     doubt.slackMs *= 2;
     this.#ask(id, doubt, context);
@@ -173,14 +190,16 @@ export class StreamStarts {
     for (const [id, { until }] of this.doubts) if (context.now >= until) this.release(id, context);
   }
 
-  /** Ends the wait of a stream, and delivers its held batches from the position `start`. */
-  release(id: number, { now, effects }: PubSubContext, start = 0): void {
+  /** Ends the wait of a stream, and delivers its held batches. Without `start`, all count as new. */
+  release(id: number, context: PubSubContext, start?: StreamStart): void {
     if (!this.doubts.has(id)) return;
     const stream = this.#streams.get(id);
-    if (stream !== undefined) stream.start = start;
+    const topic = stream && this.#streams.topicOf(stream);
+    if (stream && topic) stream.start = start ?? allNew(latestStartOf(topic));
     for (const { position, cameAt, event } of this.#take(id)) {
-      const ageMs = event.ageMs + Math.floor(now - cameAt);
-      if (position >= start) effects.notify<BatchReceived>({ ...event, ageMs });
+      const aged = { ...event, ageMs: event.ageMs + Math.floor(context.now - cameAt) };
+      if (stream && topic) this.deliver(stream, position, aged, topic, context);
+      else if (position >= (start?.position ?? 0)) context.effects.notify<BatchReceived>(aged);
     }
   }
 
@@ -208,6 +227,14 @@ export class StreamStarts {
   #knowsQueries(peer: PeerId): boolean {
     return this.#peers.has(peer) && this.#peers.releaseOf(peer) >= FIRST_RELEASE;
   }
+}
+
+function latestStartOf({ since, resumedAt }: TopicRow): number {
+  return Math.max(since, resumedAt);
+}
+
+function allNew(since: number): StreamStart {
+  return { since, position: 0, publishedAt: -Infinity };
 }
 
 function keyOf({ id, olderThanMs, path }: StartQuery | StartAnswer): string {

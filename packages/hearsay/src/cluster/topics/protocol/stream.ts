@@ -51,6 +51,13 @@ export interface StreamFeed {
   isOffered: boolean;
 }
 
+/** The positions below `position` were published by `publishedAt`, which is before `since`. */
+export interface StreamStart {
+  readonly since: number;
+  readonly position: number;
+  readonly publishedAt: number;
+}
+
 export interface TopicStream {
   readonly name: StreamName;
   readonly isOwn: boolean;
@@ -102,8 +109,8 @@ export interface TopicStream {
   watermark: number;
   /** At a subscriber: the peer from which the latest batch came. */
   source: PeerId;
-  /** For a subscription without history: the first position to deliver, once it is known. */
-  start: number | undefined;
+  /** For subscriptions without history: which positions are older, once that is known. */
+  start: StreamStart | undefined;
   /** Whether `StreamRetention` has the stream in its queue. */
   isKept: boolean;
 }

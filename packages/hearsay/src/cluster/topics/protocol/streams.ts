@@ -25,6 +25,8 @@ export interface TopicRow {
   readyAt: Instant;
   /** Messages from before this time are not wanted. It is `-Infinity` with history. */
   since: number;
+  /** The end of the latest pause of this process after which a subscription without history began. */
+  resumedAt: number;
   /** The next subscriber on the ring, to which all streams were last announced. */
   successor: PeerId | undefined;
   /**
@@ -143,6 +145,7 @@ export class TopicStreams {
       isSubscribed: false,
       readyAt: NEVER,
       since: -Infinity,
+      resumedAt: -Infinity,
       successor: undefined,
       isFlat: true,
       streams: undefined,

@@ -101,3 +101,31 @@ test.for([2, 16])(
     });
   },
 );
+
+test.for([true, false])(
+  "history: false replays nothing that has waited for a paused subscriber (history: %s)",
+  async (history) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const got: unknown[][] = [[], [], []];
+      const [a] = await cluster.form(["a"]);
+      const b = await cluster.launch({ name: "b", seeds: [a!.address] }, (node, platform) => {
+        node.subscribe("room", ({ value }) => got[0]!.push(value), { history });
+        platform.setTimeout(() => {
+          node.subscribe("room", ({ value }) => got[1]!.push(value), { history: false });
+          node.topic("room", { history: false }).subscribe(({ value }) => got[2]!.push(value));
+        }, 5010);
+      });
+      await cluster.sleep("4s");
+      await a!.publish("room", "first");
+      await cluster.sleep("1s");
+      cluster.pause(b, "3s");
+      await cluster.sleep(100);
+      await a!.publish("room", "old");
+      await cluster.sleep("3s");
+      await a!.publish("room", "new");
+      await cluster.sleep("1s");
+      expect(got).toEqual([["first", "old", "new"], ["new"], ["new"]]);
+    });
+  },
+);
