@@ -210,7 +210,7 @@ test("a map whose only holder has crashed is listed as halted, until that is rem
   });
 });
 
-test('under "all", a ring with jobs and ticks sends nothing at rest', async () => {
+test('under "all", a ring with jobs and ticks sends no heartbeats at rest', async () => {
   const handle = vi.spyOn(AgreementProtocol.prototype, "handle");
   onTestFinished(() => handle.mockRestore());
   const cluster = new VirtualCluster({ seed: 1 });
@@ -219,7 +219,7 @@ test('under "all", a ring with jobs and ticks sends nothing at rest', async () =
     void node.ring("cron", { policy: "all" }).once("first");
   });
   const messages = (): unknown[] => handle.mock.calls.filter(([{ type }]) => type === "message");
-  await cluster.sleep("5s");
+  await cluster.sleep("10s");
   expect(messages()).not.toEqual([]);
   handle.mockClear();
   await cluster.sleep("10m");

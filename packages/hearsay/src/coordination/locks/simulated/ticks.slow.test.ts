@@ -319,7 +319,7 @@ test.each(["all", "majority", "arbiter"] as const)(
         policy: kind === "arbiter" ? { arbiter: store.client(own, platform) } : kind,
       });
     });
-    const within = kind === "majority" ? "6s" : "1s";
+    const within = kind === "arbiter" ? "1s" : "6s";
     expect(await cluster.run(() => node.ring("cron").once("x"), { within })).toBe(true);
   },
 );

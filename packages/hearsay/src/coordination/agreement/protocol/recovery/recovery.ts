@@ -248,10 +248,11 @@ function bootstrap(
   const eligible = [...votes.supporters.values()].filter(
     ({ settings }) => settings.isEligible,
   ).length;
-  if (!isLeased(ring.rule))
-    return eligible > 0
-      ? { row: "new without policy", result: { type, loss: undefined } }
-      : { row: "too few" };
+  if (!isLeased(ring.rule)) {
+    if (eligible === 0) return { row: "too few" };
+    if (isTooEarly(facts, election)) return wait("too early");
+    return { row: "new without policy", result: { type, loss: undefined } };
+  }
   const witnesses = missingWitnesses(facts, election);
   if (witnesses.length > 0) return wait("witness missing", witnesses);
   const others = otherSide(facts, election);

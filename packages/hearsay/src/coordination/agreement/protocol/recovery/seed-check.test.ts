@@ -95,13 +95,21 @@ test.for<[string, boolean, string[], boolean]>([
   },
 );
 
-test.for<QuorumRule>(["all", "arbiter"])(
-  "a ring of the kind %s neither calls nor waits",
-  (rule) => {
-    const step = withSeeds(new LedRing(rule), "9");
-    expect([callsSeeds(step), isTooEarly(step, step.election({ a: {} }))]).toEqual([false, false]);
-  },
-);
+test.for([
+  ["all", "program", true],
+  ["all", "map", false],
+  ["arbiter", "program", false],
+] as const)("with %s, the ring of a %s calls and waits: %s", ([rule, kind, uses]) => {
+  const step = withSeeds(new LedRing(rule), "9");
+  step.ring.kind = kind;
+  step.cluster.seeds.startWait(step.now);
+  expect([callsSeeds(step), isTooEarly(step, step.election({ a: {} }))]).toEqual([uses, uses]);
+});
+
+test.for([[[]], [["9"]]])("with all, a node that reaches none of %j does not wait", ([seeds]) => {
+  const step = withSeeds(new LedRing("all"), ...seeds!);
+  expect(isTooEarly(step, step.election({ a: {} }))).toBe(false);
+});
 
 test.for([5999, 6000])("only the first event starts the wait of 5 s: %i ms", (ms) => {
   const step = withSeeds(new LedRing().withoutState(), "1");

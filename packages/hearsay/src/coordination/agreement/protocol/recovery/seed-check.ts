@@ -4,7 +4,7 @@
  * @see docs/protocols/recovery.md#seeds-and-incomplete-lists
  * @module
  */
-import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
+import { NEVER, OUTAGE_MS } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { hasQuorums } from "../quorums.ts";
 import { isPlaceholder } from "../replicated-state.ts";
@@ -35,7 +35,7 @@ const CALLERS = 3;
  * - A node without a replicated state whose seeds are gone, because voters call only seeds.
  */
 export function callsSeeds({ ring, cluster }: RingFacts): boolean {
-  if (ring.hasLeft || !hasQuorums(ring.rule)) return false;
+  if (ring.hasLeft || !usesCalls(ring)) return false;
   if (ring.role.lead !== undefined || ring.obstacle?.type === "silentSeeds") return true;
   if (ring.replicated === undefined && cluster.offlineStates.has(ring.name)) return true;
   if (ring.replicated === undefined && !ring.isDormant && hasLostSeeds(cluster)) return true;
@@ -54,6 +54,11 @@ export function callsSeeds({ ring, cluster }: RingFacts): boolean {
     if (others.length === CALLERS) break;
   }
   return [...others, ...nonVoters, ...seeds].slice(0, CALLERS).some(({ run }) => run === ring.run);
+}
+
+/** An arbiter's record reveals a running ring, and a map with the policy `"all"` has its own calls. */
+function usesCalls({ rule, kind }: RingFacts["ring"]): boolean {
+  return hasQuorums(rule) || (rule === "all" && kind === "program");
 }
 
 function hasLostSeeds({ seeds, hasLiveSeed }: NodeFacts["cluster"]): boolean {
@@ -78,13 +83,15 @@ export function callsForLostMembers({ cluster, self }: NodeFacts): boolean {
 /**
  * Whether this node must still wait for the voters of an existing ring to call it. Under
  * `"listed-majority"`, a node that reaches no seed does not wait, because its wait would never end.
+ * Under `"all"`, neither does a node whose seeds do not resolve.
  */
 export function awaitsCall(
   { ring, cluster }: Pick<RingFacts, "ring" | "cluster">,
   at: Instant,
 ): boolean {
   if (ring.dropsUnlisted && cluster.seeds.isAlone) return false;
-  return hasQuorums(ring.rule) && at < cluster.seeds.waitEndsAt;
+  if (ring.rule === "all" && cluster.seeds.waitEndsAt === NEVER) return false;
+  return usesCalls(ring) && at < cluster.seeds.waitEndsAt;
 }
 
 /**
