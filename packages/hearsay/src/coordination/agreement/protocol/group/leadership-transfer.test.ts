@@ -24,6 +24,16 @@ test.for([true, false])("the successor is healthy (leader is eligible: %s)", (is
   expect(step.sent()).toMatchObject([{ to: "b", type: "takeOver" }]);
 });
 
+test.for([true, false])("a transfer waits for the disk (leader is eligible: %s)", (isEligible) => {
+  const step = degraded("a");
+  step.ring.reported = { ...step.ring.reported, isEligible };
+  step.ring.disk.count++;
+  expect([transfer(step), step.sent(), step.lead.isDue]).toEqual([true, [], true]);
+  step.ring.disk.saved++;
+  transfer(step);
+  expect(step.sent()).toMatchObject([{ to: "c", type: "takeOver" }]);
+});
+
 test.for<RingCase>([
   ["all members are degraded", (step) => step.degraded.add("b")],
   ["the healthy member is silent", (step) => step.silence("b")],

@@ -20,7 +20,7 @@ import { markDue, reviewBy } from "../consensus/leader-schedule.ts";
 
 /**
  * Transfers leadership if that is due and possible. Returns whether the leader has resigned, or
- * waits only for the arbiter's answer. The replicated state must be committed.
+ * waits only for its disk or the arbiter. The replicated state must be committed.
  */
 export function transferLeadership(
   step: RingStep,
@@ -40,7 +40,7 @@ function transferAsUnfit(step: RingStep, lead: LeaderState, replicated: Replicat
   if (isLeavingPair(step, replicated.members)) return false;
   const successors = successorsOf(step, lead, replicated);
   const successor = successors.find(({ name }) => !step.cluster.isDegraded(name)) ?? successors[0];
-  if (successor !== undefined && !awaitsSwap(step, lead)) resignFor(step, lead, successor);
+  if (successor !== undefined && !awaitsWrite(step, lead)) resignFor(step, lead, successor);
   return successor !== undefined;
 }
 
@@ -75,7 +75,7 @@ function transferAsDegraded(
     return false;
   }
   if (lead.writes.length > 0) return false;
-  if (awaitsSwap(step, lead)) return true;
+  if (awaitsWrite(step, lead)) return true;
   // The successor may lose its election, or pass leadership back. Leases must be renewed before the
   // next attempt.
   pauseTransfers(ring, later(now, 2 * timing.leaseMs));
@@ -111,6 +111,17 @@ function successorsOf(
     if (ring.reported.isEligible && lacksStore(replicated, follower.settings)) return false;
     return follower.settings.isEligible && follower.version >= replicated.position.version;
   });
+}
+
+/**
+ * Postpones a transfer while the leader's messages wait for its disk. The write would otherwise use
+ * up the successor's head start, and the former leader would campaign against its successor.
+ */
+function awaitsWrite(step: RingStep, lead: LeaderState): boolean {
+  const { disk } = step.ring;
+  if (disk.saved === disk.count) return awaitsSwap(step, lead);
+  markDue(lead);
+  return true;
 }
 
 /**
