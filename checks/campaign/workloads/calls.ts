@@ -43,6 +43,17 @@ const mayHaveHalted: Cause = ({ history }, _, atMs) =>
 const mayHaveLost: Cause = (given, _, atMs) =>
   !given.isCalm(0, atMs) || given.hasSilentEntry(atMs - REPORT_MS, atMs);
 
+/**
+ * The manual: a gossip node that finds only refusing addresses does not become ready. Unlisted nodes
+ * may be running behind a partition, so its `close()` must report the data that no peer has.
+ */
+const hasNeverJoined: Cause = (given, by, atMs) => {
+  const { service, instances } = given.history;
+  const isRefused = given.lacksSeed(by.startMs, atMs) || given.findsOnlyExited(by, atMs);
+  const isOnly = instances.every((it) => it === by || !it.runs(by.closeMs, atMs));
+  return service.kind === "gossip" && atMs < by.readyMs && isRefused && isOnly;
+};
+
 /** What each code of a `trouble` event needs. Workloads judge the codes that belong to one feature. */
 const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_ARBITER: after("store", "offline", ...STALLS),
@@ -68,6 +79,7 @@ const CAUSES: Readonly<Record<string, Cause>> = {
     mayHaveLost(given, by, atMs) || mayHaveHalted(given, by, atMs),
   ERR_TIMEOUT: (given, by, atMs) =>
     isLonely(given, by, atMs) ||
+    hasNeverJoined(given, by, atMs) ||
     // In the previous release, the only gossip node waits for a peer.
     (by.release === "previous" &&
       given.history.service.kind === "gossip" &&
