@@ -380,3 +380,17 @@ describe("an arbiter", () => {
     expect(node.sent("arbitrated")).toMatchObject([{ id: 2 }]);
   });
 });
+
+test.for([
+  ["a new term", { term: 2 }, true],
+  ["an accepted change", { replicated: { members: [], position: { id: 2 } } }, true],
+  ["a commit", { isCommitted: true }, true],
+  ["a failed election", { failures: 1 }, false],
+] as const)("only steps of a quorum are progress of a leave: %s", async ([, changes, counts]) => {
+  const node = new ScriptedRingNode();
+  node.open();
+  await node.change({ isCommitted: false, replicated: { members: [], position: { id: 1 } } });
+  const hasProgressed = node.groups.markProgress();
+  await node.change(changes);
+  expect(hasProgressed()).toBe(counts);
+});

@@ -296,20 +296,19 @@ export class Groups implements Subsystem {
   }
 
   /**
-   * Returns a function that tells whether one of the present rings has since been left, entered a
-   * new term, or committed a view. A ring without a quorum does none of that.
+   * Returns a function that tells whether one of the present rings has since been left, or has
+   * taken a step of an election or a commit. A ring without a quorum soon does none of that.
    */
   markProgress(): () => boolean {
     const agreement = this.host.running?.agreement;
-    const marks = this.#inView.map(({ name }) => {
-      const { term, committed } = agreement?.ring(name) ?? {};
-      return { name, term, committed };
-    });
-    return () =>
-      marks.some(({ name, term, committed }) => {
-        const ring = agreement?.ring(name);
-        return ring?.term !== term || ring?.committed !== committed;
+    const names = this.#inView.map(({ name }) => name);
+    const mark = (): unknown[] =>
+      names.flatMap((name) => {
+        const { term, replicated, isCommitted } = agreement?.ring(name) ?? {};
+        return [term, replicated?.position.id, isCommitted];
       });
+    const before = mark();
+    return () => mark().some((value, i) => value !== before[i]);
   }
 
   /** The rings with a policy that may still count on the vote of this node. */
