@@ -29,7 +29,7 @@ import { describeFailure } from "../../../gossip/bootstrap/api/seeds.ts";
 import type { SeedSource } from "../../../gossip/bootstrap/api/seeds.ts";
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
-import { isTaken } from "./tick.ts";
+import { isTaken, tickKey } from "./tick.ts";
 import type { Tick } from "./tick.ts";
 import type { VoterFile } from "./voter-file.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
@@ -409,6 +409,7 @@ export class Group {
   deliver(event: AgreementEvent): void {
     switch (event.type) {
       case "ringChanged":
+        this.#reviewAbandoned();
         for (const watcher of this.#watchers) watcher();
         return;
       case "ringRuleDiffers":
@@ -428,6 +429,18 @@ export class Group {
     if (this.#pendingTicks.size === 0 || this.options.claimsRows === true) return;
     this.#abandoned = [...this.#pendingTicks].filter((tick) => !isTaken(this, tick));
     if (!this.#hasOtherAsker) this.reportAbandoned();
+  }
+
+  /** A leader that has evicted this node counts the ticks that it has granted to this node as run. */
+  #reviewAbandoned(): void {
+    if (this.#abandoned.length === 0) return;
+    const state = this.#groups.host.running?.agreement.ring(this.name);
+    this.#abandoned = this.#abandoned.filter(({ name }) => {
+      const grant = state?.isCommitted ? state.replicated?.grants.get(tickKey(name)) : undefined;
+      if (grant?.isTaken !== true) return true;
+      if (grant.run === state?.run) this.skipped.add(name, "closed");
+      return false;
+    });
   }
 
   get #hasOtherAsker(): boolean {

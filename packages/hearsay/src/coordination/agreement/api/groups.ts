@@ -344,6 +344,8 @@ export class Groups implements Subsystem {
     this.#obsolete?.end();
     for (const { group, file, arbiter } of this.#entries.values()) {
       group.close();
+      // The leave is not confirmed, so the leader may count a tick that it has granted as run.
+      group.reportAbandoned();
       file?.end();
       arbiter?.end();
     }

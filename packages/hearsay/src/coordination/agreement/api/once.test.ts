@@ -85,6 +85,33 @@ describe("a tick in a ring", () => {
     expect([results, node.troubles]).toMatchObject([[[0, result]], troubles]);
   });
 
+  test.for<[string, boolean, (node: ScriptedRingNode) => unknown]>([
+    ["the leave is confirmed", false, (node) => node.emit("ringLeft")],
+    ["the leave is not confirmed", true, () => {}],
+    ["another member takes the tick", false, (node) => node.change(taken())],
+    [
+      "the ring counts the tick as run by this node",
+      true,
+      (node) => node.change(taken({ run: 1 })).then(() => node.emit("ringLeft")),
+    ],
+  ])("that waits at a close, after which %s, is reported: %s", async ([, isReported, next]) => {
+    const { node, ring, once, clock } = setUp("ring");
+    Object.assign(node.cluster, {
+      hintOf: () => ({ rule: "majority" }),
+      live: new Set("b"),
+      is: () => false,
+    });
+    await node.change({ ...agreed([voter("a"), voter("b")]), unanswered: new Set() });
+    await once(500);
+    ring.close();
+    await clock.advance();
+    expect(node.troubles).toEqual([]);
+    await next(node);
+    node.groups.close();
+    await clock.advance();
+    expect(node.troubles).toMatchObject(isReported ? skipped("it was closed") : []);
+  });
+
   test.for([
     ["late", false],
     ["unreachable", false],

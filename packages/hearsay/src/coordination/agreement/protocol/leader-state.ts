@@ -121,8 +121,8 @@ export interface GrantIndex {
 
 /** Owner: `grants/deferred-releases.ts`. */
 export interface DeferredReleases {
-  /** The keys of the locks that their holders have released, but whose grants are unchanged. */
-  readonly releasedLocks: Set<string>;
+  /** The locks and ticks that their holders have released, but whose grants are unchanged. */
+  readonly releasedKeys: Set<string>;
   /** The time when these releases are published, unless another change comes first. */
   releasesAt: Instant;
   /** A claim that arrives before this time closely follows a release. */

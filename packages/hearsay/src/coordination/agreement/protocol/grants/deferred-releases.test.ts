@@ -71,6 +71,20 @@ test("the release counts although the session with the holder ends right after i
   expect(holderOf(step, "lock:x")).toBe(13);
 });
 
+test("a returned tick goes to the next claim although its winner exits before the next change", () => {
+  const step = new LedRing();
+  step.claim("b", "tick:x");
+  step.grant("b", "tick:x");
+  step.ring.isCommitted = false;
+  step.replicated.position = { ...step.replicated.position, version: 2 };
+  receive(step, "b", { type: "release", id: 1 });
+  step.claim("c", "tick:x");
+  dropFollower(step, step.lead, "b");
+  step.exit("b");
+  settle(step, "ac");
+  expect(holderOf(step, "tick:x")).toBe(13);
+});
+
 test("a leader that leaves publishes the release before it transfers its leadership", () => {
   const step = released();
   step.ring.reported = { ...step.ring.reported, isEligible: false, isClosing: true };

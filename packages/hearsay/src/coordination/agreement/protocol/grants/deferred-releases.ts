@@ -18,13 +18,17 @@ import { markLockDue } from "./due-locks.ts";
 /** Ends a follower's claim. */
 export function onRelease(step: RingStep, lead: LeaderState, follower: Follower, id: number): void {
   const key = follower.claims.get(id)?.key ?? "";
+  const state = lead as Owning<DeferredReleases>;
   follower.claims.delete(id);
   markLockDue(lead, key);
-  if (!mayDefer(step, lead, follower, key, id)) return markDue(lead);
-  const state = lead as Owning<DeferredReleases>;
+  const grant = step.ring.replicated?.grants.get(key);
+  if (grant?.run !== follower.run || grant.claim !== id) return markDue(lead);
+  // A returned tick must not count as run if its winner exits before the next change.
+  if (grant.ttlMs > 0 && !grant.isTaken) state.releasedKeys.add(key);
+  if (!mayDefer(step, lead, follower, key)) return markDue(lead);
   state.busyUntil = later(step.now, step.timing.staggerMs);
   if (!lead.isBusy) return markDue(lead);
-  state.releasedLocks.add(key);
+  state.releasedKeys.add(key);
   state.releasesAt = earlier(lead.releasesAt, state.busyUntil);
 }
 
@@ -36,14 +40,11 @@ export function noteClaim({ now }: RingStep, lead: LeaderState): void {
 function mayDefer(
   { ring, self }: RingStep,
   lead: LeaderState,
-  { name, run }: Follower,
+  { name }: Follower,
   key: string,
-  id: number,
 ): boolean {
   // The leader's own release is never deferred, because it would be lost if the leader exited.
   if (!isLock(key) || name === self || !ring.isCommitted) return false;
-  const grant = ring.replicated?.grants.get(key);
-  if (grant?.run !== run || grant.claim !== id) return false;
   for (const { claims } of lead.followers.values()) if (claims.hasLock(key)) return false;
   return true;
 }
@@ -57,8 +58,8 @@ export function reviewReleases({ now }: RingStep, lead: LeaderState): void {
 
 /** Call it for each publication, because each publication has all deferred releases. */
 export function forgetReleases(lead: LeaderState): void {
-  if (lead.releasedLocks.size === 0) return;
+  if (lead.releasedKeys.size === 0) return;
   const state = lead as Owning<DeferredReleases>;
-  state.releasedLocks.clear();
+  state.releasedKeys.clear();
   state.releasesAt = NEVER;
 }

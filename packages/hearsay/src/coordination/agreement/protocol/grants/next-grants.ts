@@ -224,7 +224,7 @@ function keep(
   lead: LeaderState,
 ): Grant | undefined {
   // The holder may have been dropped since its release.
-  if (lead.releasedLocks.has(grant.key)) return undefined;
+  if (lead.releasedKeys.has(grant.key)) return undefined;
   const claim = holder?.claims.get(grant.claim);
   if (holder !== undefined && claim === undefined) return undefined;
   if (grant.ttlMs > 0) {

@@ -348,7 +348,7 @@ function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState)
   }
   renewWitnesses(step, lead);
   // A successor would learn of a deferred release only from the former holder, which may be paused.
-  if (lead.releasedLocks.size === 0 && transferLeadership(step, lead, replicated)) return;
+  if (lead.releasedKeys.size === 0 && transferLeadership(step, lead, replicated)) return;
   // Publish nothing without a responsive quorum. If only a minority accepted a change, its
   // replicated state would be ahead of the state of every member that can be elected.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {

@@ -322,7 +322,7 @@ export function publish(
   const { historyId, version, id: baseId } = statePositionOf(ring);
   const position = { historyId, term: ring.term, version: version + 1, id: drawId(step.rng) };
   const change = { position, baseId, prior, ...edit };
-  const takesLock = lead.releasedLocks.size > 0 && edit.grants.some(({ key }) => isLock(key));
+  const takesLock = lead.releasedKeys.size > 0 && edit.grants.some(({ key }) => isLock(key));
   const isBusy = takesLock || passesLock(ring.replicated, change);
   forgetReleases(lead);
   takeChange(step, change);
@@ -412,7 +412,7 @@ function newLead(step: RingStep, start: TermStart): LeaderState {
     heldLocks: new Set(),
     dueLocks: new Set(),
     reviewedView: [],
-    releasedLocks: new Set(),
+    releasedKeys: new Set(),
     releasesAt: NEVER,
     busyUntil: -Infinity as Instant,
     isBusy: false,

@@ -378,7 +378,7 @@ function newLead(): LeaderParts {
     heldLocks: new Set(),
     dueLocks: new Set(),
     reviewedView: [],
-    releasedLocks: new Set(),
+    releasedKeys: new Set(),
     releasesAt: NEVER,
     busyUntil: -Infinity as Instant,
     isBusy: false,
