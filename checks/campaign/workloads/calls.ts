@@ -16,6 +16,8 @@ const LATE_SHARE = 1.1;
 const START_MS = 50_000;
 /** The longest wait that ends with a report. */
 const REPORT_MS = 65_000;
+/** The manual: `close()` reports data that is still moving, and continues for up to a minute. */
+const TRANSFER_MS = 60_000;
 /** A smaller difference between two clocks is never reported. */
 const TOLERATED_MS = 5000;
 
@@ -148,10 +150,17 @@ function isInternal({ code, message }: SeenError): boolean {
   return code === undefined || code === "ERR_INTERNAL" || message.includes("BUG:");
 }
 
+function hasAnnouncedTransfer({ reports }: Instance, byMs: number): boolean {
+  return reports.some(({ atMs, message }) => atMs <= byMs && message.includes("is still waiting"));
+}
+
 function isOverdue(given: Conditions, call: Call, atMs: number): boolean {
   const { by, calledMs, timeoutMs, mayLack } = call;
   if (timeoutMs !== undefined) {
-    return atMs > calledMs + LATE_SHARE * timeoutMs && !given.isStalled(by, calledMs, atMs);
+    const dueMs = calledMs + LATE_SHARE * timeoutMs;
+    const isExtended = call.what === "node.close()" && hasAnnouncedTransfer(by, dueMs);
+    const lastMs = dueMs + (isExtended ? LATE_SHARE * TRANSFER_MS : 0);
+    return atMs > lastMs && !given.isStalled(by, calledMs, atMs);
   }
   // A call without a timeout ends once the service has been calm for as long as a node can take.
   const waitMs = calledMs < by.readyMs ? START_MS : START_MS / 2;
