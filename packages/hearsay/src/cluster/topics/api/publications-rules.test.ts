@@ -34,6 +34,7 @@ function scripted() {
       mustWait: (topic: string) => state.blocked.has(topic),
       mustWaitForReaders: () => false,
       receivers: () => new Set(["b", "flushed"]),
+      isRefused: () => false,
     },
     broadcast: {
       canFlood: true,

@@ -231,6 +231,7 @@ export class Publications {
   /** Publishes the queued messages for which there is capacity. */
   release(): void {
     const node = this.#host.running as TopicNode | undefined;
+    this.#progress.resolve();
     if (this.#queue.length === 0 || this.#isReleasing || node === undefined) return;
     this.#isReleasing = true;
     const blocked = new Set<string>();
@@ -492,6 +493,9 @@ export class Publications {
     this.#handOvers.add(ticket);
     this.command({ type: "handOver", topic, ticket });
     await this.#until(() => !this.#handOvers.has(ticket));
+    if (this.#isClosed || !node.pubSub.isRefused(topic)) return;
+    await this.#until(() => !node.pubSub.isRefused(topic));
+    await this.#flushStreams(node, topic);
   }
 
   async #flushBroadcasts({ driver, broadcast }: TopicNode): Promise<void> {

@@ -63,7 +63,15 @@ import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { SilentRelays } from "./silent-relays.ts";
 import { lagsBehind } from "./slow-lines.ts";
 import { SlowReaders } from "./slow-readers.ts";
-import { grewAt, headNumber, isRelay, batchAt, payloadsOf, streamEndOf } from "./stream.ts";
+import {
+  grewAt,
+  hasRecentHead,
+  headNumber,
+  isRelay,
+  batchAt,
+  payloadsOf,
+  streamEndOf,
+} from "./stream.ts";
 import type { Batch, TopicStream } from "./stream.ts";
 import { StreamStarts } from "./stream-starts.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
@@ -206,6 +214,18 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       const isRecent = head > leftAtHead && now - streamEndOf(stream, now).ageMs >= since;
       const isHeard = this.#directory.membersWith("topic", name.topic).length > 0;
       return isRecent && !isHeard ? name.topic : [];
+    });
+  }
+
+  /**
+   * Returns whether this node's latest messages may be with no other member, because all their
+   * receivers refuse connections. A proxy that restarts does that too, so only a death ends the doubt.
+   */
+  isRefused(topic: string | undefined): boolean {
+    return this.#ownStreams(topic).some(({ feeds, head, refusedAtHead }) => {
+      if (feeds.length === 0 || (refusedAtHead < head && feeds.some(({ next }) => next > head)))
+        return false;
+      return feeds.every(({ peer }) => this.queues.stateOf(peer) === "down");
     });
   }
 
@@ -431,6 +451,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     for (const stream of this.streams.all) {
       const feed = feedOf(stream, peer);
       if (feed || this.streams.topicOf(stream).successor === peer) affected.push(stream.name.id);
+      if (feed && reason === "refused" && hasRecentHead(stream, now))
+        stream.refusedAtHead = stream.head;
       if (feed !== undefined && feed.reach > 0) this.lazy.toSubstitutes(stream, 0, context);
     }
     this.queues.onDown(peer, reason === "replaced", affected, now);

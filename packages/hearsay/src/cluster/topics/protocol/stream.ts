@@ -103,6 +103,8 @@ export interface TopicStream {
   declined: number;
   /** At the publisher: the head at the time when a subscriber last left gracefully. */
   leftAtHead: number;
+  /** At the publisher: the head, if it was recent when a subscriber last refused a connection. */
+  refusedAtHead: number;
   /** The publisher's number of the last message that subscribers on this node have received. */
   delivered: number;
   /** At a subscriber: messages up to this number may have been delivered in a forgotten stream. */
@@ -142,6 +144,7 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     confirmed: 0,
     declined: 0,
     leftAtHead: 0,
+    refusedAtHead: 0,
     delivered: 0,
     watermark: 0,
     source: NO_PEER,
@@ -181,6 +184,10 @@ export function recentUntil({ publishedAt }: KeptBatch): Instant {
 
 export function isRecent(batch: KeptBatch, now: Instant): boolean {
   return now < recentUntil(batch);
+}
+
+export function hasRecentHead(stream: TopicStream, now: Instant): boolean {
+  return stream.head > stream.floor && isRecent(batchAt(stream, stream.head), now);
 }
 
 /** The publisher's number of the message at `head`. */
