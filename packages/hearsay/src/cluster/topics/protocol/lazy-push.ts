@@ -16,7 +16,14 @@
  * connections to each other.
  * @module
  */
-import { earlier, later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import {
+  Deadlines,
+  earlier,
+  later,
+  LazyMap,
+  NEVER,
+  RESPONSE_MS,
+} from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { feedOf } from "./eager-push.ts";
 import type { EagerPush } from "./eager-push.ts";
@@ -29,15 +36,13 @@ import { MAX_DELAYED_HEADS } from "./wire.ts";
 import type { DelayedHead, HaveMessage, PubSubContext } from "./wire.ts";
 
 /**
- * The interval between checks. A stream that has not grown between two checks counts as paused. A
- * shorter interval repairs losses sooner, but sends more announcements.
+ * Announcements to the successor are sent at ticks, so that they share frames. A stream that has not
+ * grown between two ticks counts as paused. A shorter tick repairs losses sooner, but sends more
+ * announcements.
  */
-const CHECK_MS = 100;
-/**
- * The maximum number of checks after which a publisher's messages are announced even if more keep
- * arriving. This gives one announcement per second.
- */
-const MAX_CHECKS = 10;
+const TICK_MS = 100;
+/** A stream that keeps growing is announced after this many ticks, which is once a second. */
+const MAX_TICKS = 10;
 /** The first release that takes combined announcements. */
 const FIRST_RELEASE = 10;
 /** An announcement costs little beside a larger batch. */
@@ -46,6 +51,13 @@ const LIGHT_BATCH_BYTES = 2048;
 interface DueHead {
   head: number;
   readonly dueAt: Instant;
+}
+
+interface Watch {
+  head: number;
+  /** The tick at which the stream counts as paused, unless it grows. */
+  pausedTick: number;
+  readonly lastTick: number;
 }
 
 export interface LazyPushConfig {
@@ -62,16 +74,14 @@ export class LazyPush {
   readonly #config: LazyPushConfig;
   /** The streams that have grown since they were last announced to substitutes, by id. */
   private readonly grown = new LazyMap<number, DueHead[]>();
-  /**
-   * The streams that have grown since they were last announced to the successor, each with its head
-   * at the latest check.
-   */
-  private readonly watched = new LazyMap<number, { head: number; checks: number }>();
+  /** The streams that have grown since they were last announced to the successor, by id. */
+  private readonly watched = new LazyMap<number, Watch>();
+  private readonly watchEnds = new Deadlines<number>();
+  private ticksSince = 0 as Instant;
   /** When the announcements of the latest batches are due. */
   private dueAt = -Infinity as Instant;
   /** When the announcements of all streams are sent, so that they share frames. */
   private announceAt: Instant = NEVER;
-  private checkAt: Instant = NEVER;
 
   constructor(
     streams: TopicStreams,
@@ -90,7 +100,7 @@ export class LazyPush {
   }
 
   get deadline(): Instant {
-    return earlier(this.announceAt, this.checkAt);
+    return earlier(this.announceAt, this.watchEnds.next);
   }
 
   /** Returns how long other nodes wait for the tree to deliver this stream before they graft. */
@@ -99,16 +109,9 @@ export class LazyPush {
   }
 
   /** Schedules the announcements of a stream that has grown or whose edges have changed. */
-  note(stream: TopicStream, { now, effects }: PubSubContext): void {
-    const { id } = stream.name;
-    if (stream.feeds.some(isRelay)) this.#schedule(stream, now);
-    if (stream.isOwn || this.watched.has(id)) return;
-    if (this.#streams.topicOf(stream).successor === undefined) return;
-    this.watched.set(id, { head: -1, checks: 0 });
-    // Keep the link to the publisher open, so that the exit of its process is noticed immediately.
-    const publisher = this.#directPublisher(stream);
-    if (publisher !== undefined) effects.expect(publisher, true);
-    if (this.checkAt === NEVER) this.checkAt = later(now, CHECK_MS);
+  note(stream: TopicStream, context: PubSubContext): void {
+    if (stream.feeds.some(isRelay)) this.#schedule(stream, context.now);
+    if (!stream.isOwn) this.#watch(stream, context);
   }
 
   toSubstitutes(
@@ -146,7 +149,7 @@ export class LazyPush {
   }
 
   timeout(context: PubSubContext): void {
-    if (context.now >= this.checkAt) this.#check(context);
+    this.#endWatches(context);
     if (context.now < this.announceAt) return;
     for (const [id, heads] of this.grown) {
       const stream = this.#streams.get(id);
@@ -192,12 +195,32 @@ export class LazyPush {
       : undefined;
   }
 
-  #check(context: PubSubContext): void {
-    for (const [id, watched] of this.watched) {
+  /** Postpones the announcement to the successor until the stream has paused for a whole tick. */
+  #watch(stream: TopicStream, { now, effects }: PubSubContext): void {
+    const { head, name } = stream;
+    let watch = this.watched.get(name.id);
+    if (watch?.head === head) return;
+    if (this.watched.size === 0) this.ticksSince = now;
+    const nextTick = Math.floor((now - this.ticksSince) / TICK_MS) + 1;
+    if (watch === undefined) {
+      if (this.#streams.topicOf(stream).successor === undefined) return;
+      watch = { head, pausedTick: 0, lastTick: nextTick + MAX_TICKS - 1 };
+      this.watched.set(name.id, watch);
+      // Keep the link to the publisher open, so that the exit of its process is noticed immediately.
+      const publisher = this.#directPublisher(stream);
+      if (publisher !== undefined) effects.expect(publisher, true);
+    }
+    watch.head = head;
+    if (watch.pausedTick === nextTick + 1) return;
+    watch.pausedTick = nextTick + 1;
+    const tick = Math.min(watch.pausedTick, watch.lastTick);
+    this.watchEnds.set(name.id, later(this.ticksSince, tick * TICK_MS));
+  }
+
+  #endWatches(context: PubSubContext): void {
+    for (let id; (id = this.watchEnds.takeDue(context.now)) !== undefined;) {
+      const { pausedTick, lastTick } = this.watched.get(id) as Watch;
       const stream = this.#streams.get(id);
-      const hasPaused = stream?.head === watched.head;
-      watched.head = stream?.head ?? 0;
-      if (!hasPaused && ++watched.checks < MAX_CHECKS) continue;
       this.watched.delete(id);
       if (stream === undefined) continue;
       const publisher = this.#directPublisher(stream);
@@ -206,13 +229,9 @@ export class LazyPush {
         continue;
       }
       // The length of the pause is deducted from the time that the successor waits.
-      this.toSuccessor(
-        stream,
-        Math.max(1, this.waitOf(stream) - (hasPaused ? CHECK_MS : 0)),
-        context,
-      );
+      const pausedMs = pausedTick <= lastTick ? TICK_MS : 0;
+      this.toSuccessor(stream, Math.max(1, this.waitOf(stream) - pausedMs), context);
     }
-    this.checkAt = this.watched.size === 0 ? NEVER : later(context.now, CHECK_MS);
   }
 }
 

@@ -345,6 +345,14 @@ describe("the successor on the ring", () => {
     expect(node.take(/have/)).toEqual(["1: have 10 wait 300", "1: have 20 wait 300"]);
   });
 
+  test("costs no timeout until a growing stream is due to be announced", () => {
+    const node = subscriber(MANY);
+    for (let position = 1; position <= 18; position++) {
+      expect(node.batch(15, position).machine.deadline - node.now).toBeGreaterThan(50);
+      node.run(50);
+    }
+  });
+
   test("is not told later because another stream grows", () => {
     const node = subscriber([2]).batch(9, 1).run(50);
     node.batch(9, 1, { stream: { ...STREAM, id: 8 } });
