@@ -4,7 +4,7 @@
  * buffer contains only such copies, and no part of it is written twice.
  * @module
  */
-import { Slab } from "../../core/kernel/index.ts";
+import { BURST_SLAB_BYTES, Slab } from "../../core/kernel/index.ts";
 
 interface Host {
   readonly process: {
@@ -12,11 +12,14 @@ interface Host {
   };
 }
 
+/** The manual promises that a larger value has its own buffer. */
+const MAX_POOLED_BYTES = 1024;
+
 /** With an alignment of 8 bytes, any typed array can view a copy. */
-const VALUES = /* @__PURE__ */ new Slab(undefined, 8, untransferableBuffer);
+const VALUES = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES, 8, untransferableBuffer);
 
 export function pooledCopyOf(bytes: Uint8Array): Uint8Array {
-  return VALUES.copyOf(bytes);
+  return bytes.length > MAX_POOLED_BYTES ? new Uint8Array(bytes) : VALUES.copyOf(bytes);
 }
 
 /** Transferring the buffer of one value to a worker would empty the other values. */
