@@ -13,6 +13,12 @@
  */
 export const MAX_BATCH_MESSAGES = 1024;
 
+/**
+ * The payloads of a burst that are sent together. With its headers, such a batch fills one encrypted
+ * record and one read from a socket, which cost more than the bytes in them.
+ */
+export const BURST_BYTES: number = 62 << 10;
+
 /** The maximum size of a batch: `MAX_PAYLOAD_BYTES`, plus three bytes for the length prefix. */
 export const LONGEST_BATCH_BYTES: number = (1 << 20) + 3;
 

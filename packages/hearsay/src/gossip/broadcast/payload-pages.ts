@@ -9,7 +9,7 @@
  */
 
 /** Pages grow with the log up to this size, so that a short log takes little memory. */
-const PAGE_BYTES = 256 << 10;
+const PAGE_BYTES = 512 << 10;
 /**
  * A payload takes at most 1 / `PAGE_PARTS` of a shared page, which limits the unused space at the
  * end of the page.

@@ -10,6 +10,7 @@
  */
 import { later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../core/kernel/index.ts";
+import { BURST_BYTES } from "../broadcast/packed-payloads.ts";
 import { isLargePayload } from "../broadcast/publication.ts";
 import { MAX_ANNOUNCED, MAX_ANNOUNCED_RANGE, singlesOf } from "./wire.ts";
 import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
@@ -131,11 +132,10 @@ const BURST_MS = 1;
  * a busy event loop.
  */
 const NEXT_BURST_MS = 20;
-/**
- * The maximum size, in bytes, of the publications that are sent in one batch, which is half of one
- * read from a socket. A larger publication is sent alone.
- */
-const MAX_BATCH_BYTES: number = 32 << 10;
+/** A larger payload is sent alone, because only then can a slow link send it in pieces. */
+const MAX_BATCHED_BYTES: number = 16 << 10;
+/** The largest header of a payload in a batch. */
+const PAYLOAD_HEADER_BYTES = 3;
 /**
  * The maximum number of publications that are sent in one batch. Further publications follow in the
  * next batch. Larger batches would bring little additional saving.
@@ -147,24 +147,27 @@ type Growing = Batch & { readonly payloads: (Uint8Array | undefined)[] };
 export class OutgoingBatch {
   /** The time at which the pending batch is due to be sent. */
   deadline: Instant = NEVER;
+  readonly #maxBytes: number;
   readonly #send: Send;
   private batch: Growing | undefined;
   private bytes = 0;
   private burstUntil = 0 as Instant;
 
-  constructor(send: Send) {
+  /** @param maxPayloadBytes the payload that fits into a frame */
+  constructor(maxPayloadBytes: number, send: Send) {
+    this.#maxBytes = Math.min(BURST_BYTES, maxPayloadBytes);
     this.#send = send;
   }
 
   add(gossip: Gossip, now: Instant, effects: Effects): void {
     const isBurst = now < this.burstUntil;
     if (!isBurst) this.burstUntil = later(now, BURST_MS);
-    const size = gossip.payload?.length ?? 0;
+    const size = PAYLOAD_HEADER_BYTES + (gossip.payload?.length ?? 0);
     if (this.batch !== undefined && !this.#fits(this.batch, gossip, size)) {
       this.release(now, effects);
     }
     if (this.batch !== undefined) this.batch.payloads.push(gossip.payload);
-    else if (isBurst && size <= MAX_BATCH_BYTES) this.#begin(gossip, now);
+    else if (isBurst && size <= MAX_BATCHED_BYTES) this.#begin(gossip, now);
     else return this.#send(gossip, now, effects);
     this.bytes += size;
   }
@@ -207,7 +210,8 @@ export class OutgoingBatch {
   ): boolean {
     return (
       payloads.length < MAX_BURST &&
-      this.bytes + size <= MAX_BATCH_BYTES &&
+      size <= MAX_BATCHED_BYTES &&
+      this.bytes + size <= this.#maxBytes &&
       number + payloads.length === gossip.number &&
       epoch === gossip.epoch &&
       stamp === gossip.stamp &&

@@ -14,10 +14,21 @@ class Bench extends Scripted<Plumtree> {
   protected override channels = NO_CHANNELS;
 
   /** @param readers of the neighbours, those that read the messages of bursts @default unknown, as before there were any */
-  constructor(neighbours: string, config: Partial<PlumtreeConfig> = {}, readers?: string) {
+  constructor(
+    neighbours: string,
+    config: Partial<PlumtreeConfig> = {},
+    readers?: string,
+    frameBytes = 1 << 20,
+  ) {
     super(
       (peers) =>
-        new Plumtree({ name: "self", epoch: 1, config, ...(readers !== undefined && { peers }) }),
+        new Plumtree({
+          name: "self",
+          epoch: 1,
+          config,
+          frameBytes,
+          ...(readers !== undefined && { peers }),
+        }),
     );
     this.unlisted = ["awaitLink", "link", "unlink"];
     for (const name of readers ?? "")
@@ -180,6 +191,16 @@ describe("a burst", () => {
     expect(bench.publish("5").lines).toHaveLength(3);
   });
 
+  test.for([
+    [undefined, "a: batch self2-7 at 1"],
+    [40_000, "a: batch self2-4 at 1"],
+  ] as const)("fills at most one record, or one frame of %s bytes", ([frameBytes, first]) => {
+    const bench = new Bench("a", {}, "a", frameBytes);
+    const command = { type: "publish", topic: "t", payload: new Uint8Array(10_000) } as const;
+    const lines = Array.from({ length: 8 }, () => bench.command(command).lines).flat();
+    expect(lines.find((line) => line.includes("batch"))).toBe(first);
+  });
+
   test("is cut where the topic changes, and where it becomes large", () => {
     const bench = new Bench("a", {}, "a");
     const publish = (topic: string, bytes: number): string[] => {
@@ -189,11 +210,11 @@ describe("a burst", () => {
     publish("t", 1);
     publish("t", 1);
     publish("t", 1);
-    expect(publish("u", 30_000)).toEqual(["delivered u self4 at 0", "a: batch self2-3 at 1"]);
-    expect(publish("u", 30_000)).toEqual(["delivered u self5 at 0", "a: gossip self4 at 1"]);
-    expect(publish("u", 100_000)).toEqual([
+    expect(publish("u", 16_000)).toEqual(["delivered u self4 at 0", "a: batch self2-3 at 1"]);
+    expect(publish("u", 16_000)).toEqual(["delivered u self5 at 0"]);
+    expect(publish("u", 17_000)).toEqual([
       "delivered u self6 at 0",
-      "a: gossip self5 at 1",
+      "a: batch self4-5 at 1",
       "a: gossip self6 at 1",
     ]);
     expect(bench.wakeAt(0).lines).toEqual([]);

@@ -170,9 +170,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   private brokenUntil: Instant = 0 as Instant;
   private readonly announcements: Announcements;
   private readonly delayed: DelayedAnnouncements | undefined;
-  private readonly batch = new OutgoingBatch((message, now, effects) => {
-    this.#forward(message, NO_PEER, now, effects);
-  });
+  private readonly batch: OutgoingBatch;
   readonly #peers: Pick<Peers, "understands"> | undefined;
   /** These parts exist once a neighbour paces its link, which only gossip nodes do. */
   private pacing: Pacing | undefined = undefined;
@@ -191,6 +189,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.#self = name;
     this.#protectsParent = config.trees === "each";
     this.#maxPayloadBytes = maxLinkedPayload(options.frameBytes);
+    this.batch = new OutgoingBatch(this.#maxPayloadBytes, (message, now, effects) => {
+      this.#forward(message, NO_PEER, now, effects);
+    });
     this.publisher = new Publisher({ name, epoch, maxOrigins: config.maxOrigins });
     this.neighbours = new Neighbours(overlay);
     this.trees = new Trees(config.trees, config.maxOrigins);

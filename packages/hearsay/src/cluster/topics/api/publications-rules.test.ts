@@ -91,14 +91,14 @@ describe("a batch", () => {
     ]);
   });
 
-  test("ends at 1,024 messages or 32 KiB, and a larger message travels alone", async () => {
+  test("ends at 1,024 messages or 62 KiB, and a larger message travels alone", async () => {
     const { publish, run } = scripted();
     for (let i = 0; i < 1025; i++) void publish("t");
     expect(await run()).toEqual(["posted publish t 1 x1024 2048", "publish t 1025 x1 2"]);
-    for (const bytes of [16_381, 16_381, 0]) void publish("t", bytes);
+    for (const bytes of [31_741, 31_741, 0]) void publish("t", bytes);
     void publish("t", 1 << 20, "tree", "trace that does not fit");
     expect(await run()).toEqual([
-      "publish t 1026 x2 32768",
+      "publish t 1026 x2 63488",
       "posted publish t 1028 x1 1",
       "publish t 1029 x1 1048579",
     ]);

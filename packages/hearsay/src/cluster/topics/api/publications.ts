@@ -17,6 +17,7 @@ import { MAX_PAYLOAD_BYTES } from "../../../gossip/broadcast/index.ts";
 import type { Delivered, PublishCommand } from "../../../gossip/broadcast/index.ts";
 import {
   BURST_SLAB_BYTES,
+  freeSpent,
   later,
   LazyMap,
   LazySet,
@@ -27,6 +28,7 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { Instant, Waiter } from "../../../core/kernel/index.ts";
 import {
+  BURST_BYTES,
   MAX_BATCH_MESSAGES,
   packedSize,
   packPayload,
@@ -64,11 +66,6 @@ const LINK_WAIT_MS = 2 * RESPONSE_MS;
  * drained.
  */
 const POLL_MS = 200;
-/**
- * The maximum size of a batch. A longer burst is split, so that subscribers can start to process it
- * while this node publishes the rest. The size is half of what a socket reads at once.
- */
-const BATCH_BYTES: number = 32 << 10;
 
 const PAYLOADS = /* @__PURE__ */ new Slab();
 const BATCHES = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
@@ -405,14 +402,14 @@ export class Publications {
         open.pace === pace &&
         open.trace === trace;
       const isNext = open.epoch === epoch && open.number + open.count === number;
-      const fits = open.count < MAX_BATCH_MESSAGES && open.bytes + size <= BATCH_BYTES;
+      const fits = open.count < MAX_BATCH_MESSAGES && open.bytes + size <= BURST_BYTES;
       if (isAlike && isNext && fits && (size === 0) === (open.bytes === 0)) break;
-      this.#sendBatch(open.bytes < BATCH_BYTES / 2);
+      this.#sendBatch(open.bytes < BURST_BYTES / 2);
     }
-    if (payload !== undefined && size > BATCH_BYTES) {
+    if (payload !== undefined && size > BURST_BYTES) {
       const payloads = new Uint8Array(size);
       packPayload(payload, payloads, 0);
-      return this.command({
+      this.command({
         type: "publish",
         topic,
         epoch,
@@ -423,6 +420,8 @@ export class Publications {
         pace,
         trace,
       });
+      // The log has its own copy.
+      return freeSpent(payloads);
     }
     const batch = (this.#batch ??= {
       topic,
@@ -438,7 +437,7 @@ export class Publications {
     if (payload !== undefined) {
       batch.bytes = packPayload(
         payload,
-        (this.#buffer ??= new Uint8Array(BATCH_BYTES)),
+        (this.#buffer ??= new Uint8Array(BURST_BYTES)),
         batch.bytes,
       );
     }
@@ -477,6 +476,7 @@ export class Publications {
     const node = this.#host.running as TopicNode | undefined;
     if (sharesFrame) node?.driver.post(node.pubSub.name, command);
     else this.command(command);
+    if (payloads !== undefined) freeSpent(payloads);
   }
 
   async #flushStreams(node: TopicNode, topic: string | undefined): Promise<void> {

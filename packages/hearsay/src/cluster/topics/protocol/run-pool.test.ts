@@ -31,7 +31,7 @@ test.each([1, 2, 3])("the log keeps its payloads through holds, gaps and restore
   const given = [];
   for (let step = 0; step < 3000; step++) {
     const id = rng.below(3);
-    const size = [0, 10, 10, 300, 5000, 40_000][rng.below(6)]!;
+    const size = [0, 10, 10, 300, 5000, 80_000][rng.below(6)]!;
     const payloads = size === 0 ? undefined : Buffer.alloc(1 + rng.below(size), `${step},`);
     sent.set(`${id} ${streams.get(id)!.head + 1}`, payloads?.toString());
     given.push([payloads, payloads?.toString()]);
@@ -77,7 +77,7 @@ test("a full log reuses the buffers of large batches, and wastes at most an eigh
   const streams = logOf(1);
   const buffers = new Set<ArrayBufferLike>();
   for (let step = 1; step <= 400; step++) {
-    const size = (step <= 200 ? 100_000 : 60_000) + ((step * 397) % 900);
+    const size = (step <= 200 ? 100_000 : 70_000) + ((step * 397) % 900);
     append(streams, 0, new Uint8Array(size));
     const { buffer } = payloadsOf(batchAt(streams.get(0)!, step))!;
     expect(buffer.byteLength / size).toBeLessThanOrEqual(9 / 8);
