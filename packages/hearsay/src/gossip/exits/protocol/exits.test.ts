@@ -36,6 +36,10 @@ describe("an inquiry", () => {
     expect(linked("a").linkDown("a").run(ms).linkDown("a").run(9000).inquiries).toEqual(times);
   });
 
+  test("does not begin without discovery, because the host would consult no source", () => {
+    expect(linked("a", false).linkDown("a").machine.deadline).toBe(NEVER);
+  });
+
   test("restarts its backoff when another link ends", () => {
     const node = linked("a").linkDown("a").run(600).linkUp("a").linkDown("a");
     expect(node.run(12).inquiries).toEqual([600, 604, 612]);

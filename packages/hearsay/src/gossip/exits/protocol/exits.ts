@@ -144,7 +144,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   private readonly suspects = new LazyMap<PeerId, Instant>();
   private suspectsAt: Instant = NEVER;
 
-  /** @param hasDiscovery whether other members may have sources of evidence that this node lacks */
+  /** @param hasDiscovery whether the hosts of the nodes have sources of evidence */
   constructor(peers: Peers, members: ExitsMembers, hasDiscovery: boolean) {
     this.#hasDiscovery = hasDiscovery;
     this.#peers = peers;
@@ -381,6 +381,8 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   #inquire(process: string, isUrgent: boolean, call: Call): void {
     if (process === "" || process === this.own || this.exited.has(process)) return;
     if (areRivals(this.own, process)) return this.#learn(noticeOf(process), NO_PEER, call);
+    // Without discovery, the host consults neither the kernel nor a provider.
+    if (!this.#hasDiscovery) return;
     if (!this.inquiries.start(process, call.now, isUrgent)) call.effects.drop("tooManyInquiries");
   }
 

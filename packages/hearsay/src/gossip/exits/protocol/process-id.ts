@@ -42,6 +42,13 @@ export function isDescription(value: unknown): value is string {
 
 /** Whether two different processes have bound the same socket, so that at most one still runs. */
 export function areRivals(one: string, other: string): boolean {
-  const { socket } = parseProcessId(one);
-  return one !== other && socket !== "" && socket === parseProcessId(other).socket;
+  const socket = socketOf(one);
+  return one !== other && socket !== "" && socket === socketOf(other);
+}
+
+/** Each new link compares its process with all known processes, so this avoids parsing the whole id. */
+function socketOf(id: string): string {
+  const start = id.indexOf("/") + 1;
+  const end = id.indexOf("/", start);
+  return start === 0 ? "" : id.slice(start, end < 0 ? undefined : end);
 }
