@@ -77,7 +77,7 @@ import {
 } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
-import { CALLERS, Suspicions } from "./suspicion.ts";
+import { CALLERS, isConfirmation, Suspicions } from "./suspicion.ts";
 import type { Suspicion, SuspicionEffects, Verdict } from "./suspicion.ts";
 import { Takeovers } from "./takeovers.ts";
 import type { Takeover } from "./takeovers.ts";
@@ -225,6 +225,24 @@ export class Claims implements SuspicionEffects {
     this.notices = new Throttle(config.probeIntervalMs, MAX_NOTICES);
     this.introductions = new Throttle(config.probeIntervalMs, MAX_INTRODUCTIONS);
     this.reportedConflicts = new Throttle(config.conflictIntervalMs, MAX_CONFLICTS);
+  }
+
+  /** Whether a claim certainly changes nothing and needs no answer, like most gossip. */
+  isRepeated(claim: Alive | Suspect | Dead): boolean {
+    const member = this.#table.get(claim.node);
+    if (member === undefined || member === this.#local.member) return false;
+    if (claim.incarnation > member.incarnation) return false;
+    if (claim.type === "alive") {
+      const isAtHome = member.aliveClaim.isAt(claim.addr, claim.port);
+      return isAtHome && !isGone(member) && areValidVersions(claim.versions);
+    }
+    if (claim.type === "dead") {
+      return member.state === "dead" && claim.from !== claim.node && claim.from !== BY_EVIDENCE;
+    }
+    if (member.reason.type === "exited") return false;
+    if (claim.incarnation < member.incarnation || isGone(member)) return true;
+    const suspicion = this.suspicions.of(member);
+    return suspicion !== undefined && !isConfirmation(suspicion, claim.from);
   }
 
   // Handling of alive claims.

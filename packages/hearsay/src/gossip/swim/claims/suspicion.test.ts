@@ -216,6 +216,22 @@ describe("the last calls", () => {
     return { calls: of("call "), suspicions, timeout };
   };
 
+  test("of many suspects share their wake-ups, and every suspicion expires on time", () => {
+    const { suspicions, timeout } = suspicionsOf({ confirmations: false, lastCall: true });
+    const starts = Array.from({ length: 20 }, (_, i) => 3 * i);
+    for (const ms of starts) suspicions.start(memberNamed(`m${ms}`), "a", 5, at(ms));
+    const [callTimes, deaths]: [number[], number[]] = [[], []];
+    while (suspicions.size > 0) {
+      const now = suspicions.deadline;
+      for (const line of timeout(now)) {
+        if (line.startsWith("call")) callTimes.push(now);
+        if (line.includes("is dead")) deaths.push(now);
+      }
+    }
+    expect([callTimes.length, new Set(callTimes).size]).toEqual([200, 10]);
+    expect(deaths).toEqual(starts.map((ms) => ms + 4000));
+  });
+
   test("are fewer to each where many are suspected at once, the last among them", () => {
     for (const [count, each] of [
       [51, 10],

@@ -174,10 +174,8 @@ export class Suspicions {
    */
   confirm(member: Member, by: string, now: Instant): boolean {
     const suspicion = this.running.get(member);
-    if (suspicion === undefined || by === suspicion.by) return false;
-    const { confirmedBy, confirmationsNeeded } = suspicion;
-    if (confirmedBy.length >= confirmationsNeeded || confirmedBy.includes(by)) return false;
-    confirmedBy.push(by);
+    if (suspicion === undefined || !isConfirmation(suspicion, by)) return false;
+    suspicion.confirmedBy.push(by);
     this.#shrink(member, suspicion, now);
     return true;
   }
@@ -253,6 +251,7 @@ export class Suspicions {
   }
 
   handleTimeout(now: Instant, effects: SuspicionEffects): void {
+    if (this.running.size > FEW_SUSPECTS && now >= this.deadline) this.#callTogether(now, effects);
     for (;;) {
       const member = this.deadlines.takeDue(now);
       if (member === undefined) return;
@@ -268,6 +267,22 @@ export class Suspicions {
       } else {
         this.#expireIfSilent(member, suspicion, now, effects);
       }
+    }
+  }
+
+  /**
+   * Makes the last calls that are due within the pause between two calls, so that many suspects
+   * share one wake-up. A call can thus be early, but no suspicion expires later.
+   */
+  #callTogether(now: Instant, effects: SuspicionEffects): void {
+    const until = later(now, this.#callMs - 1);
+    const soon: Member[] = [];
+    for (let member; (member = this.deadlines.takeDue(until)) !== undefined;) soon.push(member);
+    for (const member of soon) {
+      const suspicion = this.running.get(member) as RunningSuspicion;
+      const isCall = suspicion.callsLeft > 0 && this.#nextStepAt(suspicion) <= until;
+      if (isCall) this.#call(member, suspicion, now, effects);
+      else this.#schedule(member, now);
     }
   }
 
@@ -441,6 +456,14 @@ export const CALLERS = 100;
 const CALLERS_LEAD = 2;
 /** With more suspects than this, as in a partition, claims wait for each other in the queue. */
 const FEW_SUSPECTS = 8;
+
+/** Whether an accusation by this member is a confirmation that is new and needed. */
+export function isConfirmation(suspicion: Suspicion, by: string): boolean {
+  const { confirmedBy, confirmationsNeeded } = suspicion;
+  return (
+    by !== suspicion.by && confirmedBy.length < confirmationsNeeded && !confirmedBy.includes(by)
+  );
+}
 
 function endOf(suspicion: RunningSuspicion): Instant {
   const { startedAt, timeoutMs, excusedMs, heldUntil, verifiedAt } = suspicion;
