@@ -14,6 +14,8 @@ import type { ListedReplicas } from "./replicas.ts";
 /** The number of peers whose stores are cached, which bounds the memory in a large cluster. */
 const CACHED_PEERS = 16;
 
+type Counted = Pick<StoreRow["checksum"], "high" | "low" | "isDue">;
+
 export class StoreGroup {
   /** The stores, in the order in which they were opened. */
   readonly rows: readonly StoreRow[];
@@ -25,11 +27,11 @@ export class StoreGroup {
 
   constructor(rows: readonly StoreRow[]) {
     this.rows = rows;
-    for (const row of rows) this.count(row, 1);
+    for (const row of rows) this.count(row.checksum, 1);
   }
 
   /** Adds a store's checksum to the sums, or subtracts it. */
-  count({ checksum }: StoreRow, sign: 1 | -1): void {
+  count(checksum: Counted, sign: 1 | -1): void {
     this.high = (this.high + sign * checksum.high) >>> 0;
     this.low = (this.low + sign * checksum.low) >>> 0;
     if (checksum.isDue) this.due += sign;
@@ -55,9 +57,9 @@ export class SharedStores {
     for (const row of this.#stores.takeUsed()) {
       const listed = this.#replicas.of(row.spec.store);
       if (listed !== row.checksum.replicas) groups.clear();
-      this.#count(row, -1);
+      const { high, low, isDue } = row.checksum;
       row.checksum.refresh(listed, now);
-      this.#count(row, 1);
+      this.#recount(row.checksum, { high, low, isDue });
     }
   }
 
@@ -73,8 +75,14 @@ export class SharedStores {
     return group;
   }
 
-  #count(row: StoreRow, sign: 1 | -1): void {
-    for (const [peer, group] of this.#groups)
-      if (row.checksum.replicas.includes(peer)) group.count(row, sign);
+  #recount(checksum: StoreRow["checksum"], before: Counted): void {
+    const { high, low, isDue, replicas } = checksum;
+    // An idle store must not cost a search among all of its replicas.
+    if (high === before.high && low === before.low && isDue === before.isDue) return;
+    for (const [peer, group] of this.#groups) {
+      if (!replicas.includes(peer)) continue;
+      group.count(before, -1);
+      group.count(checksum, 1);
+    }
   }
 }

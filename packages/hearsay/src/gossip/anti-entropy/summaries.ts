@@ -90,7 +90,7 @@ export class Summaries {
     this.#shared.refresh(context.now);
     for (const row of stores.all) {
       const listed = row.checksum.replicas;
-      if (listed.length === 0 || listed.some(isCovered)) continue;
+      if (listed.length === 0 || (this.covered.size > 0 && listed.some(isCovered))) continue;
       const { store } = row.spec;
       if (this.#searches.has(store) || (busy.has(store) && !hasWaited(store))) continue;
       if (sent++ === MAX_SUMMARIES) return;
