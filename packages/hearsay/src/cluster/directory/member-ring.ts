@@ -19,8 +19,8 @@ export class MemberRing implements MemberPlaces {
   private readonly members: PeerSet;
   /** The zone of each member that has one. */
   private readonly zones = new LazyMap<PeerId, string>();
-  /** A cache of places, which stays empty until a protocol needs a tree. */
-  readonly #places = new LazyMap<PeerId, Place>();
+  /** A cache of places by slot of the peer table. It stays empty until a protocol needs a tree. */
+  readonly #places: (Place | undefined)[] = [];
   #tree: MulticastTree | undefined;
 
   constructor(
@@ -72,11 +72,14 @@ export class MemberRing implements MemberPlaces {
   }
 
   placeOf(peer: PeerId): Place {
-    const known = this.#places.get(peer);
-    if (known !== undefined || !this.has(peer)) return known ?? { peer, zone: "", distance: 0 };
+    const slot = this.#peers.slotOf(peer);
+    const known = this.#places[slot];
+    if (known?.peer === peer) return known;
+    if (!this.has(peer)) return { peer, zone: "", distance: 0 };
     const ahead = ringPlaceOf(this.#peers.nameOf(peer)) - this.#place + WHOLE_RING;
     const place = { peer, zone: this.zoneOf(peer), distance: ahead % WHOLE_RING };
-    this.#places.set(peer, place);
+    while (this.#places.length < slot) this.#places.push(undefined);
+    this.#places[slot] = place;
     return place;
   }
 
@@ -105,7 +108,7 @@ export class MemberRing implements MemberPlaces {
     this.#tree?.remove(peer);
     this.members.delete(peer);
     this.zones.delete(peer);
-    this.#places.delete(peer);
+    this.#forgetPlace(peer);
   }
 
   /** Reads the zones again. Returns whether any zone has changed. */
@@ -118,11 +121,16 @@ export class MemberRing implements MemberPlaces {
     return hasChanged;
   }
 
+  #forgetPlace(peer: PeerId): void {
+    const slot = this.#peers.slotOf(peer);
+    if (slot < this.#places.length) this.#places[slot] = undefined;
+  }
+
   /** Returns whether the zone has changed. */
   #renewZoneOf(peer: PeerId): boolean {
     const zone = this.#lookUpZone(this.#peers.nameOf(peer));
     if (zone === this.zoneOf(peer)) return false;
-    this.#places.delete(peer);
+    this.#forgetPlace(peer);
     if (zone === "") this.zones.delete(peer);
     else this.zones.set(peer, zone);
     return true;

@@ -35,10 +35,10 @@ interface MemberRecord {
   since: number;
   address?: Address;
   /** The sender of the latest message that arrived while membership did not list the member. */
-  sender?: PeerId;
+  sender?: PeerId | undefined;
   joinedAt: number;
   /** The time when the member last became suspect, or returned after its failure. */
-  suspectedAt?: Instant;
+  suspectedAt?: Instant | undefined;
   /** The time of a `forceLeave`, while the member still counts as live. */
   dismissedAt?: Instant | undefined;
   isRefusing?: boolean;
@@ -127,10 +127,10 @@ export class Fates {
   }
 
   onUp(name: string, peer: PeerId, address: Address, now: Instant): void {
-    if (this.recordOf(name).state === "silent") this.onSuspected(name, now);
+    const { state, sender, suspectedAt: before } = this.recordOf(name);
+    const suspectedAt = state === "silent" ? now : before;
     this.live.set(name, peer);
-    this.#update(name, { address, joinedAt: now, isExited: false, why: undefined });
-    this.#enter(name, "live", now);
+    this.#replace(name, { state: "live", since: now, joinedAt: now, address, sender, suspectedAt });
   }
 
   onDown(name: string, hasLeft: boolean, now: Instant): void {
@@ -194,8 +194,11 @@ export class Fates {
   }
 
   #update(name: string, change: Partial<MemberRecord>): void {
+    this.#replace(name, { ...this.recordOf(name), ...change });
+  }
+
+  #replace(name: string, after: MemberRecord): void {
     const before = this.recordOf(name);
-    const after = { ...before, ...change };
     keepRecent(this.records, name, after, this.live);
     const [was, is, times] = [runningSince(before), runningSince(after), this.joinTimes];
     if (was === is) return;

@@ -15,6 +15,7 @@ import { NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { StateConfig } from "./config.ts";
 import type { OwnerState, StateEntry } from "./owner-state.ts";
+import { toBytes } from "./stored-value.ts";
 import { deltaHeadSize, entrySize } from "./wire.ts";
 import type { DeltaEntry, OwnerDelta } from "./wire.ts";
 
@@ -103,7 +104,7 @@ function queueOf({ state, from }: PeerLag, now: Instant): OwnerQueue {
 
 function toDeltaEntry({ key, version, value, expiresAt }: StateEntry, now: Instant): DeltaEntry {
   const ttlMs = expiresAt === NEVER ? 0 : Math.max(1, Math.ceil(expiresAt - now));
-  return { key, version, ttlMs, value };
+  return { key, version, ttlMs, value: toBytes(value) };
 }
 
 /**

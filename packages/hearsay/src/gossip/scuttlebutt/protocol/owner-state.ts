@@ -22,6 +22,8 @@ import { later, NEVER, stateClass } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { StateConfig } from "./config.ts";
 import { EntryList } from "./entry-list.ts";
+import { toBytes, toStored } from "./stored-value.ts";
+import type { StoredValue } from "./stored-value.ts";
 import type { DeltaEntry, OwnerDelta } from "./wire.ts";
 
 /** An owner's key with its value. It is immutable: a write creates a new entry. */
@@ -29,7 +31,7 @@ export interface StateEntry {
   readonly key: string;
   readonly version: number;
   /** The value, or `undefined` for a tombstone. */
-  readonly value: Uint8Array | undefined;
+  readonly value: StoredValue | undefined;
   /** The time at which the key expires, on this node's clock. */
   readonly expiresAt: Instant;
   /** The time at which the entry was last updated, on this node's clock. */
@@ -100,7 +102,7 @@ export class OwnerState {
   /** Applies a write by the owner. A value of `undefined` deletes the key. */
   write(key: string, value: Uint8Array | undefined, expiresAt: Instant, now: Instant): KeyChange {
     const before = this.entries.get(key);
-    const after = { key, version: ++this.version, value, expiresAt, since: now };
+    const after = { key, version: ++this.version, value: toStored(value), expiresAt, since: now };
     this.put(after);
     return { before, after };
   }
@@ -144,7 +146,7 @@ export class OwnerState {
     this.floor = 0;
     this.clear();
     for (const { key, value, expiresAt } of all) {
-      if (value !== undefined) this.write(key, value, expiresAt, now);
+      if (value !== undefined) this.write(key, toBytes(value), expiresAt, now);
     }
     // Increment the version, so that other nodes notice the new generation even if it has no keys.
     this.version++;
@@ -175,7 +177,7 @@ export class OwnerState {
         continue;
       }
       const expiresAt = ttlMs === 0 ? NEVER : later(now, ttlMs);
-      const after = { key, version, value, expiresAt, since: now };
+      const after = { key, version, value: toStored(value), expiresAt, since: now };
       this.put(after);
       changes.push({ before, after });
     }

@@ -7,6 +7,7 @@ import type { Instant, TenantEffects } from "../../../core/kernel/index.ts";
 import type { StateChanged, StateLoss } from "./events.ts";
 import type { KeyChange, OwnerState, StateEntry } from "./owner-state.ts";
 import type { StateTable } from "./state-table.ts";
+import { toBytes } from "./stored-value.ts";
 import type { StateMessage } from "./wire.ts";
 
 type Effects = TenantEffects<StateMessage>;
@@ -46,7 +47,7 @@ export class StateReporter {
         type: "stateChanged",
         owner,
         key,
-        value,
+        value: toBytes(value),
         generation,
         version,
         reason,

@@ -4,6 +4,7 @@ import { NEVER, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { STATE_DEFAULTS } from "./config.ts";
 import { OwnerState } from "./owner-state.ts";
+import { toBytes } from "./stored-value.ts";
 import type { OwnerDelta } from "./wire.ts";
 import { Handful, EPOCH } from "./test/handful.ts";
 
@@ -206,7 +207,7 @@ test("a key whose deletion is forgotten does not stay with one who hears of the 
   const peer = new OwnerState("a", 1);
   const reported = (from: number, whole = false): OwnerDelta => {
     const entries = owner.after(from).map(({ key, version, value }) => {
-      return { key, version, value, ttlMs: 0 };
+      return { key, version, value: toBytes(value), ttlMs: 0 };
     });
     const { generation, version: upTo, floor } = owner;
     return { owner: "a", generation, from, upTo, floor, whole, entries };

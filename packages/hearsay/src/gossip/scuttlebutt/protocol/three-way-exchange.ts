@@ -53,6 +53,7 @@ import type { StateEntry } from "./owner-state.ts";
 import { digestOf, StateTable } from "./state-table.ts";
 import { lostKeys, reread, StateReporter } from "./state-reporter.ts";
 import { StateStreams } from "./state-streams.ts";
+import { toBytes } from "./stored-value.ts";
 import { digestSize, STATE_ACK, STATE_ACK2, STATE_CHANNEL, STATE_SYN } from "./wire.ts";
 import type {
   OwnerDelta,
@@ -176,7 +177,8 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const rows: StateRow[] = [];
     for (const { key, version, value, expiresAt } of this.table.get(member)?.entries.values() ??
       []) {
-      if (value !== undefined && now < expiresAt) rows.push({ key, version, value });
+      if (value !== undefined && now < expiresAt)
+        rows.push({ key, version, value: toBytes(value) });
     }
     return rows;
   }
@@ -184,7 +186,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   /** Returns the value of one key of a live member. */
   get(member: string, key: string, now: Instant): Uint8Array | undefined {
     const entry = this.table.get(member)?.entries.get(key);
-    return entry !== undefined && now < entry.expiresAt ? entry.value : undefined;
+    return entry !== undefined && now < entry.expiresAt ? toBytes(entry.value) : undefined;
   }
 
   /** The names of live members that have state. */
