@@ -23,6 +23,7 @@ const { encode, Sfc32 } = await import("../../core/kernel/index.ts");
 const { RecordedNodeEffects } = await import("../../core/composition/index.ts");
 const { WHOLE_RING } = await import("../../core/multicast/index.ts");
 const { ACK, ALIVE, DEAD } = await import("../../gossip/swim/wire.ts");
+const { DIRECTORY_MESSAGES } = await import("../../cluster/directory/wire.ts");
 const { blueprintOf } = await import("../machine/blueprint.ts");
 const { makeNode } = await import("../machine/make-node.ts");
 const { jsonCodec } = await import("../options/metadata.ts");
@@ -32,6 +33,7 @@ const CHANGES = 50;
 const EPOCH = 1_700_000_000;
 const SETTLE_MS = 30_000;
 const SEEDS = 3;
+const ROW_CHANGES = DIRECTORY_MESSAGES.find(({ type }) => type === "changes")!;
 
 const addressOf = (index: number): Address => `10.1.${index >> 8}.${index & 255}:7946` as Address;
 const range = (from: number, length: number): number[] =>
@@ -50,15 +52,11 @@ function nodeAmong(size: number): Record<string, () => number> {
     name: "feeder",
     wire: { messages: [] },
     deadline: Infinity as Instant,
-    handle(input, ...context) {
+    handle(input) {
       if (input.type !== "command") return;
       const changes = input.command as unknown as RowChanges;
-      const message = { type: "changes", id: 0, reach, changes } as const;
-      const peer = directory.member(changes.member) as PeerId;
-      directory.handle(
-        { type: "message", message, peer, isPosted: true } as never,
-        ...(context as [never, never, never]),
-      );
+      const bytes = encode(ROW_CHANGES, { type: "changes", id: 0, reach, changes });
+      machine["inbox"].posted(directory.member(changes.member) as PeerId, bytes);
     },
   };
   const { machine, membership, directory, pubSub, antiEntropy, agreement } = makeNode(
