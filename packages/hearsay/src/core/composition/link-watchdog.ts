@@ -26,6 +26,7 @@ import {
 } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, StreamFailure, StreamId } from "../kernel/index.ts";
 import { frameOf } from "./frames.ts";
+import { takeIdle } from "./idle-timers.ts";
 import type { NodeCall } from "./node-call.ts";
 import { readHeader, RESET, SESSION_FRAME, SESSION_HEADER_BYTES } from "./sessions/wire.ts";
 import { SESSION_PING, writeFrame } from "./sessions/wire.ts";
@@ -212,7 +213,9 @@ export class LinkWatchdog implements StreamOwner {
 
   timeout(): void {
     const { now } = this.#call;
-    for (let peer; (peer = this.timers.takeDue(now)) !== undefined;) {
+    const { timers, watches } = this;
+    const isIdle = (peer: PeerId): boolean => watches.get(peer)?.phase === "idle";
+    for (let peer; (peer = timers.takeDue(now) ?? takeIdle(timers, isIdle)) !== undefined;) {
       const watch = this.watches.get(peer) as Watch;
       watch.hasTimer = false;
       if (watch.phase === "idle") continue;
