@@ -6,7 +6,10 @@
 import type { Deadlines } from "../kernel/index.ts";
 
 /** Removes and returns the earliest timer if it has nothing to do, whether or not it is due. */
-export function takeIdle<Key>(timers: Deadlines<Key>, isIdle: (key: Key) => boolean): Key | undefined {
+export function takeIdle<Key>(
+  timers: Deadlines<Key>,
+  isIdle: (key: Key) => boolean,
+): Key | undefined {
   const at = timers.next;
   const key = timers.takeDue(at);
   if (key === undefined || isIdle(key)) return key;

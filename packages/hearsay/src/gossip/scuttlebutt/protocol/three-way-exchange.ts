@@ -49,7 +49,6 @@ import { compareWithTable, lagsOf, wantOf } from "./digest-comparison.ts";
 import type { StateCommand } from "./events.ts";
 import { GossipTargets } from "./gossip-targets.ts";
 import { OwnState } from "./own-state.ts";
-import type { StateEntry } from "./owner-state.ts";
 import { digestOf, StateTable } from "./state-table.ts";
 import { lostKeys, reread, StateReporter } from "./state-reporter.ts";
 import { StateStreams } from "./state-streams.ts";
@@ -79,7 +78,11 @@ export interface ThreeWayExchangeOptions {
 }
 
 /** A key with its version and value, as the application reads it. */
-export type StateRow = Pick<StateEntry, "key" | "version"> & { readonly value: Uint8Array };
+export interface StateRow {
+  readonly key: string;
+  readonly version: number;
+  readonly value: Uint8Array;
+}
 
 type Effects = TenantEffects<StateMessage>;
 
