@@ -219,3 +219,28 @@ test("events replayed are the member table, and every accepted claim is told on 
     { numRuns: sized(100, 1000) },
   );
 });
+
+test("a claim that counts as repeated would have had no effect", async () => {
+  let repeats = 0;
+  await fc.assert(
+    fc.property(steps, fc.boolean(), (sequence, lastCall) => {
+      const scene = new ClaimsScene("bcd", RECLAIM_MS, 100, undefined, lastCall);
+      const hear = scene.hear.bind(scene);
+      let isRepeated = false;
+      scene.hear = (claim) => {
+        isRepeated = scene.claims.isRepeated(claim);
+        hear(claim);
+      };
+      for (const step of sequence) {
+        const before = [[], scene.view(), scene.suspicions.deadline];
+        isRepeated = false;
+        const lines = apply(scene, step);
+        if (!isRepeated) continue;
+        repeats++;
+        expect([lines, scene.view(), scene.suspicions.deadline]).toEqual(before);
+      }
+    }),
+    { numRuns: sized(200, 2000) },
+  );
+  expect(repeats).toBeGreaterThan(0);
+});
