@@ -34,7 +34,7 @@ import { importsOf, isTest, readTree, root } from "./sources.mjs";
 
 /** The files and folders of the agreement protocol, from the bottom up. */
 const AGREEMENT = `
-  replicated-state.ts quorums.ts recent-entries.ts timing.ts instance-list.ts seed-list.ts fates.ts lost-majority.ts limits.ts wire.ts
+  replicated-state.ts quorums.ts recent-entries.ts timing.ts instance-list.ts seed-list.ts fates.ts lost-majority.ts limits.ts block-list.ts wire.ts
   relayed-witnesses.ts claim-table.ts cluster-state.ts events.ts leader-state.ts ring-state.ts
   consensus recovery grants arbiter group
   bundler.ts ring-inputs.ts agreement.ts index.ts`

@@ -83,7 +83,8 @@ export function makeSubsystems(
   const { topics, aggregates, state, maps, requests } = options;
   const place = maps?.snapshots;
   const given = typeof place === "string" ? ports.snapshots?.(place) : place;
-  const storage = given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock);
+  const storage =
+    given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock, ports.crc32);
   const ownership = makeOwnership(
     options,
     ports,

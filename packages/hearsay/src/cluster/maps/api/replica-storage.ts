@@ -5,6 +5,8 @@
  * @see docs/protocols/replica-lifecycle.md
  * @module
  */
+import { crc32 as portableCrc32 } from "../../../core/codec/index.ts";
+import type { Crc32 } from "../../../core/codec/index.ts";
 import { later } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
@@ -32,6 +34,8 @@ type Bytes = Uint8Array | undefined;
 
 export class ReplicaStorage {
   readonly store: SnapshotStore;
+  /** Computes the checksums of the files. */
+  readonly crc32: Crc32;
   readonly #clock: Pick<Clock, "now" | "wake">;
   /** For each file, a promise that resolves when its last queued access has finished. */
   readonly #queues = new Map<string, Promise<void>>();
@@ -43,8 +47,13 @@ export class ReplicaStorage {
   #scan: Promise<readonly string[]> | undefined;
   #isStopped = false;
 
-  constructor(store: SnapshotStore, clock: Pick<Clock, "now" | "wake">) {
+  constructor(
+    store: SnapshotStore,
+    clock: Pick<Clock, "now" | "wake">,
+    crc32: Crc32 = portableCrc32,
+  ) {
     this.store = store;
+    this.crc32 = crc32;
     this.#clock = clock;
   }
 

@@ -9,7 +9,8 @@
  * @see docs/protocols/agreement.md#vote-files
  * @module
  */
-import { crc32, encodeUtf8 } from "../../../core/codec/index.ts";
+import { encodeUtf8 } from "../../../core/codec/index.ts";
+import type { Crc32 } from "../../../core/codec/index.ts";
 import { describeThrown, HearsayError } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
@@ -69,7 +70,7 @@ export class VoterFiles {
       );
       isRead = true;
       if (bytes === undefined) return;
-      const state = intactStateOf(bytes);
+      const state = intactStateOf(bytes, storage.crc32);
       const ring = state && storedRingName(state);
       if (state === undefined)
         this.#report(
@@ -148,7 +149,7 @@ export class VoterFile {
     // The file name is a hash, because a ring's name can be too long for a file name. The state
     // contains the full name, so it is never used for a different ring.
     const name = encodeUtf8(ring);
-    const hashes = [name, name.toReversed()].map((bytes) => checksumOf(bytes).toString(16));
+    const hashes = [name, name.toReversed()].map((bytes) => storage.crc32(bytes).toString(16));
     this.#name = `${FILE_PREFIX}${hashes.join("-")}`;
     this.#store = storage.store;
     this.#storage = storage;
@@ -226,7 +227,7 @@ export class VoterFile {
         const state = stored && edit(stored);
         if (state === undefined) return;
         this.#attempted = state;
-        await this.#store.write(this.#name, [state, trailerOf(state)]);
+        await this.#store.write(this.#name, [state, trailerOf(state, this.#storage.crc32)]);
         this.#known &&= { state };
       } catch (cause) {
         const then = "After a restart, this node may not know that its copy is outdated";
@@ -281,7 +282,7 @@ export class VoterFile {
       if (this.#isClosed) return "failed";
       this.#known = { state: stored };
       this.#attempted = state;
-      await this.#store.write(this.#name, [state, trailerOf(state)]);
+      await this.#store.write(this.#name, [state, trailerOf(state, this.#storage.crc32)]);
     } catch (error) {
       this.#failed("written", error);
       return "failed";
@@ -295,7 +296,7 @@ export class VoterFile {
   async #load(): Promise<Uint8Array | undefined> {
     const bytes = await readLatest(this.#store, this.#name);
     if (bytes === undefined) return undefined;
-    const state = intactStateOf(bytes);
+    const state = intactStateOf(bytes, this.#storage.crc32);
     if (state === undefined && this.#known === undefined)
       this.#report("is damaged, so this node takes part as a new voter. Check the disk");
     return state;
@@ -337,23 +338,27 @@ async function readLatest(store: SnapshotStore, name: string): Promise<Uint8Arra
 }
 
 /** Returns the state without its checksum, or `undefined` if the file is damaged. */
-function intactStateOf(bytes: Uint8Array): Uint8Array | undefined {
+function intactStateOf(bytes: Uint8Array, crc32: Crc32): Uint8Array | undefined {
   const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
-  return isSame(trailerOf(state), bytes.subarray(state.length)) ? state : undefined;
+  return isSame(trailerOf(state, crc32), bytes.subarray(state.length)) ? state : undefined;
 }
 
 function isSame(one: Uint8Array | undefined, other: Uint8Array): boolean {
   if (one?.length !== other.length) return false;
-  for (let i = 0; i < one.length; i++) if (one[i] !== other[i]) return false;
-  return true;
+  const [left, right] = [viewOf(one), viewOf(other)];
+  // Each write compares the whole file, which can have megabytes, so compare four bytes at a time.
+  let at = 0;
+  while (at + 4 <= one.length && left.getInt32(at, true) === right.getInt32(at, true)) at += 4;
+  while (at < one.length && one[at] === other[at]) at++;
+  return at === one.length;
 }
 
-function checksumOf(bytes: Uint8Array): number {
-  return crc32(bytes) >>> 0;
+function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
 
-function trailerOf(state: Uint8Array): Uint8Array {
+function trailerOf(state: Uint8Array, crc32: Crc32): Uint8Array {
   const trailer = new Uint8Array(CHECKSUM_BYTES);
-  new DataView(trailer.buffer).setUint32(0, checksumOf(state));
+  new DataView(trailer.buffer).setUint32(0, crc32(state));
   return trailer;
 }

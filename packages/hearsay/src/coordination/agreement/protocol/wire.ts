@@ -20,6 +20,7 @@ import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError, registeredChannel, Slab } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
+import { blockList } from "./block-list.ts";
 import type {
   Grant,
   ReplicatedChange,
@@ -530,6 +531,7 @@ const grant = record<Grant>(
   },
   1,
 );
+const grants = blockList(grant, MAX_GRANTS);
 const entry = record<ReplicatedRecord>({
   key: text(RECORD_BYTES),
   // The slab is small, because a few records can stay in a replicated state.
@@ -547,7 +549,7 @@ const change = record<ReplicatedChange>(
     prior: optional(list(member, MAX_MEMBERS)),
     members: list(member, MAX_MEMBERS),
     removed: list(count, MAX_MEMBERS),
-    grants: list(grant, MAX_GRANTS),
+    grants,
     released: list(key, MAX_GRANTS),
     records: list(entry, MAX_RECORDS),
     lastToken: count,
@@ -711,7 +713,7 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
     formerVoterId: count,
     floor: count,
     replicated: optional(change),
-    ticks: list(grant, MAX_GRANTS),
+    ticks: grants,
     promisedTo: optional(holder),
     recordedAtMs: count,
     successors: optional(successors),
