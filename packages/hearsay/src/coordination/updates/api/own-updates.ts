@@ -149,8 +149,12 @@ export class OwnUpdates implements KeyUpdates {
     const forget = (): void => {
       if (this.#last.get(key) === last) this.#last.delete(key);
     };
-    void last.then(forget);
-    await own;
+    try {
+      await own;
+    } catch (error) {
+      void last.then(forget);
+      throw error;
+    }
     forget();
   }
 

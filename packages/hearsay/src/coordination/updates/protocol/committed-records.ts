@@ -55,8 +55,8 @@ export function storeRecords(step: MapStep): void {
   const { checkpoints } = map;
   if (store === undefined || map.storing !== undefined) return;
   if (map.waiting.size > 0) {
-    map.storing = new Map(map.waiting);
-    return mutate(step, STORING, { type: "agreed", records: [...map.waiting.values()] });
+    map.storing = [...map.waiting.values()];
+    return mutate(step, STORING, { type: "agreed", records: map.storing });
   }
   if (checkpoints === undefined) return;
   const { base, next } = checkpoints;
@@ -79,9 +79,15 @@ export function endStoring(step: MapStep, isDone: boolean): void {
   if (typeof storing === "string") {
     map.noted = { checkpoint: storing, changes: store.changes };
     askForSnapshot(step, store);
-  } else
-    for (const [key, value] of storing ?? []) if (waiting.get(key) === value) waiting.delete(key);
+  } else if (storing !== undefined) dropStored(waiting, storing);
   storeRecords(step);
+}
+
+/** The stored records are the first in the queue, except those that have been replaced since. */
+function dropStored(waiting: Map<string, Uint8Array>, stored: readonly Uint8Array[]): void {
+  if (waiting.values().every((value, i) => value === stored[i])) return waiting.clear();
+  let i = 0;
+  for (const [key, value] of waiting) if (value === stored[i++]) waiting.delete(key);
 }
 
 /**

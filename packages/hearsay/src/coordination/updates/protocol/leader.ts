@@ -280,24 +280,26 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
   map.wasLone = false;
   const drafts = new Map<string, Draft>();
   const calls: Decision[] = [];
+  const nowMs = step.parts.maps.clusterMs(wallMs, now);
   for (let bytes = 0, call; bytes < BATCH_BYTES && (call = map.turns.take()) !== undefined;) {
     const { id } = call;
     const { key } = call.asked;
+    let draft = drafts.get(key);
     try {
-      const known = drafts.get(key)?.values ?? liveValues(step, store, call.asked, wallMs);
+      const known = draft?.values ?? liveValues(step, store, call.asked, wallMs);
       const { answer, isWrite, value } = decide(step, call, known);
       if (isWrite) {
-        const [draft, nowMs] = [drafts.get(key), step.parts.maps.clusterMs(wallMs, now)];
         const ttlMs = ttlOf(call.asked, draft ? [draft.row] : store.map.rowsAt(key), nowMs);
         const row = store.draft({ key, value, ttlMs }, nowMs);
-        drafts.set(key, { row, values: value === undefined ? [] : [value] });
+        draft = { row, values: value === undefined ? [] : [value] };
+        drafts.set(key, draft);
       }
       calls.push({ outcome: { type: "updateSettled", id, answer }, isWrite });
     } catch (thrown) {
       const error = describeThrown(thrown);
       calls.push({ outcome: { type: "updateSettled", id, error }, isWrite: false });
     }
-    bytes += key.length + (drafts.get(key)?.values[0]?.length ?? 0);
+    bytes += key.length + (draft?.values[0]?.length ?? 0);
   }
   // The id `map.run` serves as a writer name that no other writer has. Only the last row of each
   // key gets a sequence number, because every gap in the numbers would cost memory on all replicas.

@@ -20,10 +20,12 @@ export function liveValues(
   asked: AskedUpdate,
   wallMs: number,
 ): readonly Uint8Array[] {
-  const values = store.values(asked.key);
   const rows = store.map.rowsAt(asked.key);
   const isTake = "before" in asked && asked.isTake === true;
-  if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
+  const isLasting = rows.every(({ expires }) => expires === undefined);
+  // `store.values` would copy a value that is about to be replaced into the cache of reads.
+  const values = isLasting ? store.kind.values(store.map, asked.key) : store.values(asked.key);
+  if (!isTake && isLasting) return values;
   const nowMs = step.parts.maps.clusterMs(wallMs, step.now);
   const unexpired = rows.filter(({ expires = Infinity }) => expires > nowMs);
   const live = unexpired.filter((row) => !isTake || mayTake(step.ring.replicated?.epoch, row));

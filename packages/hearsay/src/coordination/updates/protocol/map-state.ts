@@ -67,7 +67,7 @@ export interface MapState {
   /** Committed records that the store does not have yet. */
   readonly waiting: Map<string, Uint8Array>;
   /** The records or the checkpoint that the store is currently applying. */
-  storing: ReadonlyMap<string, Uint8Array> | string | undefined;
+  storing: readonly Uint8Array[] | string | undefined;
   /** The ring's checkpoints, or `undefined` before the first commit. */
   checkpoints: Checkpoints | undefined;
   /**

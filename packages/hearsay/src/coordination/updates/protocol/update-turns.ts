@@ -34,7 +34,10 @@ export interface UpdateCall {
 interface Queue {
   current: string | undefined;
   readonly waiting: Map<number, UpdateCall>;
-  /** The write of the caller that had the turn. It is decided before the waiting calls. */
+  /**
+   * The call that is decided before the waiting calls: the write of the caller that had the turn,
+   * or the call that has created the queue.
+   */
   first: UpdateCall | undefined;
 }
 
@@ -73,10 +76,10 @@ export class UpdateTurns {
   /** Queues a call that has just arrived. */
   add(call: UpdateCall): void {
     const { from, asked } = call;
-    let queue = this.queues.get(asked.key);
+    const queue = this.queues.get(asked.key);
     if (queue === undefined) {
-      queue = { current: undefined, waiting: new Map(), first: undefined };
-      this.queues.set(asked.key, queue);
+      this.queues.set(asked.key, newQueue(call));
+      return void this.free.add(asked.key);
     }
     const endsTurn = queue.current === from && "before" in asked && asked.turn !== "none";
     if (endsTurn && asked.turn === undefined) queue.first = call;
@@ -126,7 +129,7 @@ export class UpdateTurns {
    */
   give({ from, asked }: UpdateCall, now: Instant): void {
     const { key } = asked;
-    const queue = this.queues.get(key) ?? { current: from, waiting: new Map(), first: undefined };
+    const queue = this.queues.get(key) ?? newQueue(undefined);
     queue.current = from;
     this.queues.set(key, queue);
     this.free.delete(key);
@@ -148,4 +151,9 @@ export class UpdateTurns {
       this.queues.delete(key);
     }
   }
+}
+
+/** Most queues never have a second call, and so need no hash table. */
+function newQueue(first: UpdateCall | undefined): Queue {
+  return { current: undefined, waiting: new LazyMap(), first };
 }
