@@ -147,12 +147,6 @@ export function keyLengthAt(bytes: Uint8Array, start: number): number {
   return read16(bytes, start + 4);
 }
 
-/** The UTF-16 code unit at an index of a record's key. */
-function codeAt(bytes: Uint8Array, start: number, index: number): number {
-  const at = start + HEADER_BYTES;
-  return bytes[start + 6] === 1 ? (bytes[at + index] as number) : read16(bytes, at + 2 * index);
-}
-
 /** The length of the common prefix of a record's key and a string. */
 export function commonLengthAt(bytes: Uint8Array, start: number, text: string): number {
   const end = Math.min(text.length, keyLengthAt(bytes, start));
@@ -166,7 +160,9 @@ export function commonLengthAt(bytes: Uint8Array, start: number, text: string): 
 export function keyAt(bytes: Uint8Array, start: number, max: number = 0xffff): string {
   const length = Math.min(max, keyLengthAt(bytes, start));
   const codes = SCRATCH_CODES[length] ?? [];
-  for (let i = 0; i < length; i++) codes[i] = codeAt(bytes, start, i);
+  const at = start + HEADER_BYTES;
+  if (bytes[start + 6] === 1) for (let i = 0; i < length; i++) codes[i] = bytes[at + i] as number;
+  else for (let i = 0; i < length; i++) codes[i] = read16(bytes, at + 2 * i);
   return String.fromCharCode.apply(undefined, codes);
 }
 

@@ -41,3 +41,13 @@ test("the ranges find every key with a prefix, whatever the characters and the o
   });
   await fc.assert(property, { numRuns: 15 });
 });
+
+test("a few distant keys do not make each split read the ascending keys before them", () => {
+  const keys = ["", "zone", ...Array.from({ length: 20_000 }, (_, i) => `time:${1e9 + i}`)];
+  let reads = 0;
+  const ranges = new KeyRanges({
+    keyAt: (slot, length) => (reads++, keys[slot]!.slice(0, length)),
+  });
+  for (const [slot, key] of keys.entries()) ranges.add(slot, key);
+  expect(reads).toBeLessThan(keys.length / 4);
+});

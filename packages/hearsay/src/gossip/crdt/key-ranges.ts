@@ -188,12 +188,13 @@ function newLeaf(stem: string): Leaf {
 }
 
 /**
- * Builds a leaf from sorted keys. The stem is one character shorter than their common prefix, so
- * that it also fits keys that sort near them.
+ * Builds a leaf from sorted keys. The stem is one character shorter than the common prefix of their
+ * middle half, so that it also fits keys that sort near them. If a few distant keys could shorten
+ * the stem, the other keys would share one code, and every split would read and sort them.
  */
 function leafOf(sorted: readonly SlotKey[]): Leaf {
-  const first = (sorted[0] as SlotKey).key;
-  const last = (sorted.at(-1) as SlotKey).key;
+  const first = (sorted[sorted.length >> 2] as SlotKey).key;
+  const last = (sorted.at(-1 - (sorted.length >> 2)) as SlotKey).key;
   let common = 0;
   while (first[common] === last[common]) common++;
   const leaf = newLeaf(first.slice(0, Math.max(0, common - 1)));
