@@ -45,7 +45,8 @@ export interface AntiEntropyConfig {
   readonly maxWordsBytes: number;
   /**
    * The maximum number of rows that this node sends in one message of a comparison. A lower value
-   * blocks the event loop for less time.
+   * blocks the event loop for less time. Late in the first copy of a large map, a message has four
+   * times as many rows, up to 1,024.
    * @default 256
    */
   readonly maxWordsRows: number;

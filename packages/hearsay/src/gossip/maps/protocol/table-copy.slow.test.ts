@@ -32,6 +32,18 @@ test("rows arrive in order, the newcomer's rows return, and only the last row co
   expect([copy.store.isSynchronized, totalOf(copy)]).toEqual([true, totalOf(source)]);
 });
 
+test("late in a copy, a message has four times the usual rows", () => {
+  const { source, copy, connection } = largeCopy();
+  connection.run(4);
+  connection.step = 100;
+  let [{ size }, most] = [copy.store, 0];
+  connection.run(100, () => {
+    most = Math.max(most, copy.store.size - size);
+    size = copy.store.size;
+  });
+  expect([most, totalOf(copy)]).toEqual([4 * MAX_ROWS, totalOf(source)]);
+});
+
 test("no key is missed while keys are rewritten, moved and added", () => {
   const { scene, source, copy, connection } = largeCopy();
   const rng = new Sfc32(1);

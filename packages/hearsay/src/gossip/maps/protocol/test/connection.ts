@@ -12,6 +12,8 @@ export class Connection {
   readonly drops: string[] = [];
   bytes = 0;
   hasEnded = false;
+  /** The step that the comparisons are told. */
+  step = 0;
   readonly #scene: Scene;
   readonly #nodes: readonly [Node, Node];
 
@@ -34,7 +36,7 @@ export class Connection {
     const message = this.queues[side].shift();
     if (message === undefined) return;
     const drop = (reason: string) => void this.drops.push(reason);
-    const turn = { ...this.#scene.turn, maxRows: MAX_ROWS, drop };
+    const turn = { ...this.#scene.turn, maxRows: MAX_ROWS, step: this.step, drop };
     if (message.length > turn.maxBytes) throw new Error(`a message of ${message.length} bytes`);
     this.bytes += message.length;
     const answers = this.#nodes[side].comparison.answerOrdered(message, turn, 2);
