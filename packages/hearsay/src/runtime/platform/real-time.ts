@@ -14,12 +14,15 @@ interface RealTime extends Pick<
   now(): number;
   /** The original `Date.now()`. */
   wallMs(): number;
+  /** The number of the event loop's current iteration, or `NaN` if the runtime does not count. */
+  iteration(): number;
 }
 
 export const realTime: RealTime = /* @__PURE__ */ capture();
 
 function capture(): RealTime {
   const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
+  const timing: Partial<typeof performance.nodeTiming> | undefined = performance.nodeTiming;
   return {
     setTimeout,
     clearTimeout,
@@ -29,5 +32,6 @@ function capture(): RealTime {
     nextTick: process.nextTick,
     now: performance.now.bind(performance),
     wallMs: Date.now,
+    iteration: () => timing?.uvMetricsInfo?.loopCount ?? NaN,
   };
 }

@@ -84,11 +84,13 @@ test("small writes of a turn go together, but after a lone write the first goes 
   onTestFinished(() => write.mockRestore());
   const sizes = () => write.mock.calls.splice(0).map(([bytes]) => bytes.length);
   const turns: number[][][] = [];
+  await turn();
   for (const count of [3, 1, 1, 3, 3]) {
     for (let i = 0; i < count; i++) near.stream?.write(Uint8Array.of(i));
     const atOnce = sizes();
     await new Promise((resolve) => process.nextTick(resolve));
     turns.push([atOnce, sizes()]);
+    await turn();
   }
   expect(turns.map((one) => one.join(" then "))).toEqual([
     " then 3",
@@ -330,16 +332,23 @@ describe("a stream that encrypts", () => {
     expect(received.equals(Buffer.concat(sent))).toBe(true);
   });
 
-  test("collects the writes of a whole event-loop iteration only while it is busy", async () => {
+  test.for<[string, number[][], number[]]>([
+    ["many small writes", [[1, 1, 1, 1, 1]], [1, 4]],
+    ["two flushes in one iteration", [[1], [2]], [1, 2]],
+  ])("collects the writes of whole iterations for a while after %s", async ([, ticks, first]) => {
     const { records, write } = await sealing();
-    write(1, 1, 1, 1);
-    await turn();
-    for (let i = 0; i < 2; i++) {
-      write(10);
-      await new Promise((resolve) => process.nextTick(resolve));
-      write(20);
+    const iteration = async (...writes: number[][]): Promise<number[]> => {
+      for (const sizes of writes) {
+        write(...sizes);
+        await new Promise((resolve) => process.nextTick(resolve));
+      }
       await turn();
-    }
-    expect(records).toEqual([4, 30, 10, 20]);
+      return records.splice(0);
+    };
+    await turn();
+    expect(await iteration(...ticks)).toEqual(first);
+    expect(await iteration([10], [20])).toEqual([30]);
+    for (let i = 0; i < 8; i++) expect(await iteration([5])).toEqual([5]);
+    expect(await iteration([10], [20])).toEqual([10, 20]);
   });
 });
