@@ -244,6 +244,9 @@ export const updates: MakeWorkload = (history, given) => {
             error.code === "ERR_STATE"
           )
             continue;
+          // 0.9 omits the field if a call times out before it has sent its change.
+          if (by.release === "previous" && error.message.includes("was not updated within"))
+            continue;
           yield 1;
           if (error.mayHaveRun !== undefined) continue;
           yield {

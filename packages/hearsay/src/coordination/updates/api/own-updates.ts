@@ -173,7 +173,7 @@ export class OwnUpdates implements KeyUpdates {
     };
     const tooLate = (why: string): HearsayError => {
       const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
-      return new HearsayError("ERR_TIMEOUT", message);
+      return Object.assign(new HearsayError("ERR_TIMEOUT", message), { mayHaveRun: false });
     };
     const inTime = <T>(promise: Promise<T>, why: string): Promise<T> => {
       const onTimeout = (): never => {

@@ -82,3 +82,16 @@ test("an update of the largest value that fits twice into a request sees its set
     }
   });
 });
+
+test("an update that times out before it has sent its change says that it has not run", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [node] = await cluster.form(["a"]);
+    const map = node!.map<number>("ids", { policy: "all" });
+    await map.ready();
+    const hanging = map.update("n", () => new Promise<number>(() => {}), { timeoutMs: 2000 });
+    const queued = map.update("n", () => 1, { timeoutMs: 1000 });
+    for (const call of [queued, hanging])
+      await expect(call).rejects.toMatchObject({ code: "ERR_TIMEOUT", mayHaveRun: false });
+  });
+});
