@@ -115,6 +115,8 @@ export class Suspicions {
   /** The start of the current probe interval, and the number of calls sent in it. */
   private callsSince: Instant = -Infinity as Instant;
   private callsMade = 0;
+  /** The time up to which `#callTogether` has made the last calls. */
+  private calledUntil: Instant = -Infinity as Instant;
 
   constructor(config: SuspicionConfig) {
     this.#config = config;
@@ -275,7 +277,9 @@ export class Suspicions {
    * share one wake-up. A call can thus be early, but no suspicion expires later.
    */
   #callTogether(now: Instant, effects: SuspicionEffects): void {
-    const until = later(now, this.#callMs - 1);
+    // Otherwise, each expiry would reschedule all expiries that follow it closely.
+    if (now < this.calledUntil) return;
+    const until = (this.calledUntil = later(now, this.#callMs - 1));
     const soon: Member[] = [];
     for (let member; (member = this.deadlines.takeDue(until)) !== undefined;) soon.push(member);
     for (const member of soon) {
