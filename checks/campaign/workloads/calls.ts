@@ -82,6 +82,11 @@ const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_TIMEOUT: (given, by, atMs) =>
     isLonely(given, by, atMs) ||
     hasNeverJoined(given, by, atMs) ||
+    // In the previous release, `leave()` gives up on a working ring after a second.
+    (by.release === "previous" &&
+      by.reports.some(
+        (it) => it.atMs === atMs && /^leave\(\).* the leave from ring/u.test(it.message),
+      )) ||
     // In the previous release, the only gossip node waits for a peer.
     (by.release === "previous" &&
       given.history.service.kind === "gossip" &&
