@@ -434,3 +434,13 @@ test("a leader sends the confirmed leases before it transfers leadership", () =>
     { type: "takeOver" },
   ]);
 });
+
+test("a leaving leader transfers its leadership as soon as the record lists a successor", () => {
+  const step = new LedRing("arbiter", "ab");
+  step.lead.heartbeatAt = 500 as Instant;
+  const proposal = read(step, { ...OWN, seats: [1] });
+  step.ring.reported = { ...step.ring.reported, isEligible: false };
+  answer(step, proposal);
+  advanceLeader(step, step.lead);
+  expect(step.sentTo("b")).toContainEqual(expect.objectContaining({ type: "takeOver" }));
+});

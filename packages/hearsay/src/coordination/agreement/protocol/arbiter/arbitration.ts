@@ -18,6 +18,7 @@ import type { ArbiterAnswer } from "../events.ts";
 import { confirmRound } from "../grants/leases.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { isSilent } from "../consensus/follower-quorums.ts";
+import { markDue } from "../consensus/leader-schedule.ts";
 import { recordSharing } from "./tick-rows.ts";
 import { drawTimed, statePositionOf } from "../ring-state.ts";
 import type { LeaderRecord, RingStep } from "../ring-state.ts";
@@ -101,6 +102,8 @@ function confirmSwap(step: RingStep, lead: LeaderState, { round }: LeaderRecord)
   step.ring.arbitration.inDoubt = undefined;
   (lead as Owning<RecordProgress>).recordedVersion = lead.recordingVersion;
   confirmRound(step, lead, round);
+  // The record may now list a successor.
+  if (!step.ring.reported.isEligible) markDue(lead);
 }
 
 /**
