@@ -30,7 +30,7 @@ import type {
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents } from "../../../runtime/events/emitter.ts";
 import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
-import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
+import { decodeWith, jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { StateOptions } from "./state-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
@@ -294,7 +294,7 @@ export class NodeState {
 
   #decode(member: string, key: string, bytes: Uint8Array): { readonly value: unknown } | undefined {
     try {
-      return { value: this.#encoding.decode(bytes) };
+      return { value: decodeWith(this.#encoding, bytes) };
     } catch (error) {
       this.#dependencies.undecodable(member, key, error);
       return undefined;
