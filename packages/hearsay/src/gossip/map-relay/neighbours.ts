@@ -218,9 +218,13 @@ export class MapNeighbours implements PeerSampler {
 
   #dial(peer: PeerId, { now, effects }: RelayContext): boolean {
     const isKnown = this.has(peer) || this.dialedAt.has(peer);
-    if (isKnown || this.skipped.has(this.#keyOf(peer))) return false;
+    if (isKnown) return false;
     const { known, peers } = this.#options;
-    if (known.hasClosed(entryOf(peer, peers))) return false;
+    const entry = entryOf(peer, peers);
+    const skip = this.skipped.get(this.#keyOf(peer));
+    // A peer that has refused a dial may have shown since that it runs.
+    const isSkipped = skip === "untilRetry" ? known.isGone(entry) : skip !== undefined;
+    if (isSkipped || known.hasClosed(entry)) return false;
     this.dialedAt.set(peer, now);
     effects.link(peer);
     return true;

@@ -16,4 +16,5 @@ export { OnDemandOverlay } from "./on-demand.ts";
 export type { WakeCommand } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";
 export type { PeerEntry } from "./peer-entry.ts";
+export type { ContactMessage } from "./probes.ts";
 export { Speakers } from "./speakers.ts";

@@ -53,6 +53,8 @@ export interface FinderEvent {
     | { readonly type: "changed" }
     | { readonly type: "lookUp"; readonly from: string | undefined }
     | { readonly type: "contacts"; readonly contacts: readonly Contact[] }
+    /** The overlay must probe these addresses, and pass the replies to `KnownPeers`. */
+    | { readonly type: "rollCall"; readonly addresses: readonly Address[] }
     /** A closing node has handed over these peers. */
     | { readonly type: "introduced"; readonly peers: readonly PeerEntry[] }
     | {

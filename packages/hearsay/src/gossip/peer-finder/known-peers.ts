@@ -3,7 +3,8 @@
  * hand-overs query this part of `PeerFinder`, and report their failed dials to it.
  *
  * A peer is gone if it has closed gracefully, if its port refuses connections, or if another
- * process answers at its address. After any other failure, the peer may still be running.
+ * process answers at its address. After any other failure, the peer may still be running. A
+ * proxy can refuse connections too, so the node is alone only after a roll call (roll-call.ts).
  * @module
  */
 import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -20,6 +21,8 @@ import type { RememberedPeer } from "../overlay/contacts.ts";
 import type { PeerEntry } from "../overlay/index.ts";
 import { notify } from "./context.ts";
 import { canReturn, Departures } from "./departures.ts";
+import { RollCall } from "./roll-call.ts";
+import type { Absentee } from "./roll-call.ts";
 
 /** The results of the seed search. */
 export interface SeedFindings {
@@ -35,6 +38,8 @@ export interface SeedFindings {
   readonly awaitsCallUntil?: number;
   /** Whether a node may be running that the overlay does not know. */
   mayFindPeer(): boolean;
+  /** The nodes whose exit the roll call must confirm. */
+  absentees?(): readonly Absentee[];
 }
 
 interface KnownPeersOptions {
@@ -60,6 +65,7 @@ const CALLER_JOIN_MS = 5 * RESPONSE_MS;
 
 export class KnownPeers {
   readonly departures: Departures = new Departures();
+  readonly rollCall: RollCall = new RollCall();
   /** A counter that is incremented whenever an earlier seed search may have become outdated. */
   version = 0;
   recheckedAt: number = -Infinity;
@@ -179,7 +185,9 @@ export class KnownPeers {
 
   /** Whether there is evidence that no other node is running. */
   isAlone(): boolean {
-    if (this.hasPeer() || this.#options.findings().mayFindPeer()) return false;
+    const findings = this.#options.findings();
+    if (this.hasPeer() || findings.mayFindPeer()) return false;
+    if (this.rollCall.awaits(findings.absentees?.() ?? [])) return false;
     const areGone = this.remembered.every((peer) => this.isGone(peer));
     return areGone && (this.hasHadPeer || this.isFirst);
   }
@@ -216,7 +224,15 @@ export class KnownPeers {
   onSignOfLife(peer: PeerEntry, now: Instant, processId?: number): void {
     this.#hasHadPeer ||= this.#options.view.members.length > 0;
     this.departures.onSignOfLife(peer.address, now, processId);
+    this.rollCall.onSignOfLife(peer, peer.address, now);
     if (this.#exited.size > 0) this.#exited.delete(keyOf(peer));
+  }
+
+  /** A peer that answers the roll call is not gone, so the hand-overs dial it again. */
+  onProbeReply(peer: PeerEntry, from: Address, now: Instant, effects: Notifier): void {
+    if (!this.rollCall.onSignOfLife(peer, from, now)) return;
+    this.#exited.delete(keyOf(peer));
+    notify({ effects }, { type: "changed" });
   }
 
   /** Records that a node is about to join this node. */

@@ -195,6 +195,45 @@ describe("a closing node whose known peers are gone", () => {
   });
 });
 
+describe.for([
+  ["a seed", [0, 1]],
+  ["a peer that is not listed", [0]],
+] as const)("when %s refuses connections", ([, list]) => {
+  function refused(answersRollCall: ScriptedFinder["answersRollCall"]): ScriptedFinder {
+    const node = joined().set({ list: [...list], behaviour: all("refused"), answersRollCall });
+    node.known.onDialFailed(entry(1), "refused", { notify() {} });
+    return node.command({ type: "review" });
+  }
+
+  test("the node is not alone until that peer stops answering probes", () => {
+    const node = refused(() => "n1").command({ type: "close" });
+    const verdicts = hosts(80).map(() => {
+      node.known.onDialFailed(entry(1), "refused", { notify() {} });
+      return node.command({ type: "review" }).run(100).isAlone;
+    });
+    expect(verdicts).not.toContain(true);
+    expect(node.timesOf("rollCall").length).toBeLessThan(20);
+    node.set({ answersRollCall: () => undefined });
+    node.known.onDialFailed(entry(1), "refused", { notify() {} });
+    expect(node.command({ type: "review" }).run(2000).isAlone).toBe(true);
+  });
+
+  test("the node is alone after four unanswered probes, until a late answer arrives", () => {
+    const node = refused(() => undefined);
+    expect([node.run(450).isAlone, node.run(100).isAlone]).toEqual([false, true]);
+    const times = new Set(node.run(10_000).timesOf("rollCall"));
+    expect([...times]).toEqual([10_000, 10_125, 10_250, 10_375]);
+    node.known.onProbeReply(entry(1), entry(1).address, node.now, { notify() {} });
+    expect(node.isAlone).toBe(false);
+  });
+
+  test("a departure ends the roll call", () => {
+    const node = refused(() => "n1").run(100);
+    node.askedBy(2, { departures: [departure(1)] });
+    expect(node.run(100).isAlone).toBe(true);
+  });
+});
+
 test("a silent seed that has closed delays a flush, but not a node that keeps running", () => {
   const node = joined().set({ behaviour: all("silent") });
   node.askedBy(1, { departures: [departure(1)] });

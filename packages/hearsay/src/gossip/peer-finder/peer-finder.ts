@@ -3,7 +3,7 @@
  *
  *     which nodes are listed, and which answer   seed-search.ts, seed-table.ts, inquiries.ts
  *     whether this node knows its cluster        formation.ts
- *     which known peers are gone                 known-peers.ts, departures.ts, leave.ts
+ *     which known peers are gone                 known-peers.ts, departures.ts, leave.ts, roll-call.ts
  *     when the next search begins                pause.ts
  *
  * This file determines the node's phase, and monitors the contacts between the rounds of the
@@ -43,6 +43,7 @@ import type { SeedFindings } from "./known-peers.ts";
 import { Leave } from "./leave.ts";
 import { Pause } from "./pause.ts";
 import type { Phase } from "./pause.ts";
+import type { Absentee } from "./roll-call.ts";
 import { ENOUGH_INSTANCES, RARE_LOOKUP_MS, REPORT_MS, SeedSearch } from "./seed-search.ts";
 import type { Round } from "./seed-search.ts";
 import { MAX_GOSSIP_SEEDS, SeedTable } from "./seed-table.ts";
@@ -145,6 +146,19 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
     return !this.#hasNoList && this.#emptyVersion !== this.#options.known.version;
   }
 
+  absentees(): Absentee[] {
+    const { known, streamsOnly } = this.#options;
+    if (streamsOnly || !known.hasHadPeer) return [];
+    const seeds = this.#table.all.filter((seed) => this.#table.outcomeOf(seed) === "refused");
+    const peers = known.all.filter((peer) => known.isGone(peer) && !known.hasClosed(peer));
+    // Any node at a listed address answers for the peers at that address too.
+    const listed = new Set(seeds.map(({ address }) => address));
+    return [
+      ...Array.from(listed, (address) => ({ address })),
+      ...peers.filter(({ address }) => !listed.has(address)),
+    ];
+  }
+
   handle(
     input: TenantInput<Message, FinderCommand>,
     now: Instant,
@@ -232,10 +246,25 @@ export class PeerFinder implements Tenant<Message, FinderCommand>, SeedFindings 
       else if (hasPeer && formation.takeTurnToAsk(now)) this.#askPeer(context);
     }
     if (now >= this.#watchAt) this.#watchContacts(context);
+    if (hasPeer) known.rollCall.suspend(now);
+    else this.#callRoll(context);
     const times = [roundAt, this.#watchAt, this.#joinedUntil, this.#delayedReportAt];
     times.push(...search.deadlines);
     if (hasPeer) times.push(...formation.deadlines);
+    else times.push(known.rollCall.deadline);
     this.#deadline = Math.min(...times.filter((at) => at > now)) as Instant;
+  }
+
+  #callRoll(context: FinderContext): void {
+    const { rollCall, departures } = this.#options.known;
+    const hasClosed = (one: Absentee): boolean => departures.closedAt(one) !== undefined;
+    const addresses = rollCall.advance(
+      this.absentees(),
+      hasClosed,
+      this.#inquiries.replyMs,
+      context.now,
+    );
+    if (addresses.length > 0) notify(context, { type: "rollCall", addresses });
   }
 
   #phaseAt(now: Instant, hasPeer: boolean): Phase {

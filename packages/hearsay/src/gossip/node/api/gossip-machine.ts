@@ -44,12 +44,7 @@ import type { ReliableBroadcastOptions } from "../../reliable-broadcast/index.ts
 import { messageOf } from "../../reliable-broadcast/log-entry.ts";
 import type { RepairConfig } from "../../repair/index.ts";
 import type { RumorConfig } from "../../rumor-mongering/index.ts";
-import {
-  GOSSIP_HYPARVIEW,
-  HyParView,
-  resolveNodeHyParView,
-  ZoneBias,
-} from "../../hyparview/index.ts";
+import { GOSSIP_HYPARVIEW, resolveNodeHyParView, ZoneBias } from "../../hyparview/index.ts";
 import { resolveNodeSampling, resolvePeerSamplingConfig } from "../../peer-sampling/index.ts";
 import { seedDelayMs } from "../../bootstrap/api/seeds.ts";
 import { KnownPeers, MemberNodes, PeerFinder } from "../../peer-finder/index.ts";
@@ -69,6 +64,7 @@ import type { MapsConfig } from "../../maps/protocol/index.ts";
 import { resolveGossipMaps } from "./gossip-map-options.ts";
 import { ApplicationPeers } from "./application-peers.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
+import { CallingHyParView } from "./roll-call-probes.ts";
 import { SampledView } from "./sampled-view.ts";
 import { unmetNeeds } from "./tenant-needs.ts";
 
@@ -313,14 +309,16 @@ function withUnknownChannels(view: PeerSampler): PeerSampler {
 function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
   const { origin, peers, frameBytes } = common;
   const { zone } = configs;
-  const overlay = new HyParView({
-    self,
-    peers,
-    config: configs.hyparview,
-    skippedShuffles: SKIPPED_SHUFFLES,
-    isGone: (peer): boolean => known.isGone(peer),
-    ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }),
-  });
+  const overlay: CallingHyParView = new CallingHyParView(
+    {
+      self,
+      peers,
+      config: configs.hyparview,
+      skippedShuffles: SKIPPED_SHUFFLES,
+      ...(zone !== undefined && { bias: (views) => new ZoneBias(zone, views) }),
+    },
+    () => known,
+  );
   const plumtree: Plumtree = new Plumtree({
     name: origin,
     epoch: RUN_EPOCH,

@@ -81,6 +81,7 @@ export class GossipSeeds {
       case "contacts":
         return this.#setContacts(event.contacts);
       case "introduced":
+      case "rollCall":
         return driver.command(overlay.name, event);
       case "changed":
         return this.command({ type: "review" });

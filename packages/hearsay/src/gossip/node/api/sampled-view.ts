@@ -10,6 +10,7 @@ import { PeerSampling } from "../../peer-sampling/index.ts";
 import type { PeerSamplingCommand, PeerSamplingInit } from "../../peer-sampling/index.ts";
 import type { PeerSamplingMessage } from "../../peer-sampling/wire.ts";
 import type { KnownPeers } from "../../peer-finder/index.ts";
+import { handleRollCall } from "./roll-call-probes.ts";
 
 /** The event `introduced` of `PeerFinder`. */
 interface Introduced {
@@ -33,6 +34,7 @@ export class SampledView extends PeerSampling {
     rng: Rng,
     effects: TenantEffects<PeerSamplingMessage>,
   ): void {
+    if (handleRollCall(input, this.#self, this.#known(), now, effects)) return;
     if (input.type !== "command") super.handle(input, now, rng, effects);
     else if (input.command.type === "introduced") {
       const entries = input.command.peers.map((peer) => ({ ...peer, age: 0 }));

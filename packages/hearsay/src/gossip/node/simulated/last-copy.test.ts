@@ -90,6 +90,51 @@ describe.for(["plumtree", "pushpull"] as const)("with %s", (protocol) => {
     });
   });
 
+  describe.for([
+    ["all nodes", ["a", "b"]],
+    ["only the closing node", ["a"]],
+  ] as const)("if the seeds name %s, close()", ([, seeds]) => {
+    async function closeAfter(fault: (cluster: VirtualCluster) => unknown) {
+      const { cluster, timeToClose } = scene();
+      return cluster.run(async () => {
+        const start = (name: string) => cluster.createGossip({ name, protocol, seeds: [...seeds] });
+        const [a, b] = [start("a"), start("b")];
+        const got: unknown[] = [];
+        const codes: string[] = [];
+        a.on("trouble", ({ error }) => error.code === "ERR_JOIN" || codes.push(error.code));
+        b.topic("news").subscribe(({ value }) => void got.push(value));
+        const [ours, theirs] = [a.map("flags"), b.map("flags")];
+        await Promise.all([a.start(), b.start()]);
+        await cluster.sleep("10s");
+        await fault(cluster);
+        await cluster.sleep(20);
+        await a.topic("news").publish("last");
+        await ours.set("dark", true);
+        const ms = await timeToClose([a]);
+        return { ms, codes, got, has: () => theirs.has("dark") };
+      });
+    }
+
+    test.for(["a", "b"])("waits for the restarting proxy of %s", async (name) => {
+      const { codes, got, has } = await closeAfter((cluster) => cluster.restartProxy(name, "3s"));
+      expect([codes, got, has()]).toEqual([[], ["last"], true]);
+    });
+
+    test("reports a proxy that stays down", async () => {
+      const { codes } = await closeAfter((cluster) => cluster.restartProxy("a", "1m"));
+      expect(codes).toEqual(["ERR_TIMEOUT"]);
+    });
+
+    test.for([0, 10_000])("is quick and quiet %i ms after a crash of the peer", async (ago) => {
+      const { ms, codes } = await closeAfter(async (cluster) => {
+        await cluster.kill("b");
+        await cluster.sleep(ago);
+      });
+      expect(codes).toEqual([]);
+      expect(ms).toBeLessThan(1000);
+    });
+  });
+
   test.for(["b", "c"])(
     "a map survives close() and the crash of %s right after it",
     async (victim) => {

@@ -46,6 +46,8 @@ export class ScriptedFinder extends Scripted<PeerFinder, FinderEvent["event"]> {
   view: number[] = [];
   contacts: readonly Contact[] = [];
   missesProbes = false;
+  /** The name of the node that answers the roll call at a host. */
+  answersRollCall: (host: number) => string | undefined = () => undefined;
   asked: (Inquiry & { host: number })[] = [];
   protected override channels = NO_CHANNELS;
   readonly #dialed = new Map<ExchangeId, number>();
@@ -139,6 +141,13 @@ export class ScriptedFinder extends Scripted<PeerFinder, FinderEvent["event"]> {
     if (event.type === "contacts") {
       this.contacts = event.contacts;
       if (this.view.length === 0) this.view = [hostAt(event.contacts.at(-1)!.address)];
+      this.#queue({ type: "command", command: { type: "review" } });
+    } else if (event.type === "rollCall") {
+      for (const address of event.addresses) {
+        const name = this.answersRollCall(hostAt(address));
+        if (name !== undefined)
+          this.known.onProbeReply({ name, address }, address, this.now, { notify() {} });
+      }
       this.#queue({ type: "command", command: { type: "review" } });
     } else if (event.type === "lookUp") {
       const end = Number(event.from ?? 0) + this.pageSize;
