@@ -9,7 +9,9 @@ import { dropsOf, memoryBytes, processTotals } from "./meter.mjs";
 import { Violations } from "./violations.mjs";
 
 const SEEDS = ["node-0", "node-1", "node-2"];
-const [WORK_MS, CUT_MS, TIMEOUT_MS, POLL_MS] = [30_000, 60_000, 180_000, 250];
+const [TIMEOUT_MS, POLL_MS] = [180_000, 250];
+/** A node costs CPU time while it waits for the others, so a fixed rate would make the start quadratic. */
+const MAX_START_SECONDS = 10;
 /** A prime, so that the turns to work are scattered over the nodes. */
 const STRIDE = 7919;
 
@@ -37,7 +39,7 @@ export class GossipTrial {
   async run() {
     const phases = {
       start: () => this.#start(),
-      steady: () => this.#work(WORK_MS),
+      steady: () => this.#work(this.#plan.workMs),
       loss: () => this.#lose(),
       partition: () => this.#cut(),
       healing: () => this.#repair(),
@@ -65,10 +67,11 @@ export class GossipTrial {
   /** The nodes that are ready work while the others start. */
   async #start() {
     const { size, roundMs } = this.#plan;
+    const perSecond = Math.max(this.#stage.startsAtOnce, Math.ceil(size / MAX_START_SECONDS));
     let workAt = this.#stage.now();
     for (let place = 0; place < size; place++) {
       this.#launch(`node-${place}`);
-      if (this.#running.length % this.#stage.startsAtOnce > 0 && place < size - 1) continue;
+      if (this.#running.length % perSecond > 0 && place < size - 1) continue;
       await this.#stage.sleep(1000);
       if (this.#stage.now() >= workAt && this.#round()) workAt = this.#stage.now() + roundMs;
     }
@@ -97,14 +100,14 @@ export class GossipTrial {
     this.#sides = [others];
     this.#stage.isolate(nodesOf(lost), nodesOf(others));
     await Promise.all(lost.map(({ node }) => this.#stage.kill(node)));
-    await this.#work(WORK_MS);
+    await this.#work(this.#plan.workMs);
   }
 
   /** The remaining seeds are both in the majority. */
   async #cut() {
     this.#sides = Object.values(Object.groupBy(this.#running, (_, i) => i % 3 === 2));
     this.#stage.partition(...this.#sides.map(nodesOf));
-    await this.#work(CUT_MS);
+    await this.#work(2 * this.#plan.workMs);
   }
 
   #repair() {

@@ -4,10 +4,11 @@
  * and exits with 1 if a check fails.
  *
  *     npm run build
- *     node bench/scale/gossip.mjs [--nodes 1000] [--seed 1] [--every 5] [--limits low]
- *         [--plant loss,repeat,…]
+ *     node bench/scale/gossip.mjs [--nodes 1000] [--seed 1] [--every 5] [--seconds 30]
+ *         [--limits low] [--plant loss,repeat,…]
  *
- * `--every` is the number of seconds between two rounds of work. `--limits low` shortens the logs of
+ * `--every` is the number of seconds between two rounds of work. `--seconds` is the length of the
+ * steady phase and of the loss, and half that of the partition. `--limits low` shortens the logs of
  * topics, so that the partition loses messages. `--plant` injects faults that the checks must detect.
  * @see docs/results/thousand.md#gossip-nodes for the phases and the checks
  * @module
@@ -28,6 +29,7 @@ const args = process.argv.slice(2);
 const size = Number(option(args, "nodes", 1000));
 const seed = Number(option(args, "seed", 1));
 const roundMs = 1000 * Number(option(args, "every", 5));
+const workMs = 1000 * Number(option(args, "seconds", 30));
 const limits = option(args, "limits");
 const faults = option(args, "plant")?.split(",") ?? [];
 
@@ -40,11 +42,12 @@ function lead() {
     [size, seed].every(Number.isSafeInteger) &&
     size >= MIN_NODES &&
     roundMs > 0 &&
+    workMs > 0 &&
     (limits ?? "low") === "low" &&
     faults.every((fault) => FAULTS.includes(fault));
   if (!isValid) {
     console.error(
-      `expected --nodes with at least ${MIN_NODES}, --seed, --every with seconds, --limits low, or --plant with some of ${FAULTS}; got ${process.argv.slice(2).join(" ")}`,
+      `expected --nodes with at least ${MIN_NODES}, --seed, --every or --seconds with seconds, --limits low, or --plant with some of ${FAULTS}; got ${process.argv.slice(2).join(" ")}`,
     );
     process.exit(2);
   }
@@ -56,7 +59,7 @@ function lead() {
 async function runTrial() {
   const stage = new VirtualStage(seed, { latencyMs: [5, 15] });
   const options = limits === "low" ? LOW_LIMITS : {};
-  const trial = new GossipTrial(stage, { size, roundMs, options, faults: new Set(faults) });
+  const trial = new GossipTrial(stage, { size, roundMs, workMs, options, faults: new Set(faults) });
   const { rows, counts, violations } = await stage.run(() => trial.run());
   console.log(`Per node, of ${size} at the start:\n`);
   table(
