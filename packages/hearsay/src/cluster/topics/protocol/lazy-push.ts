@@ -42,7 +42,7 @@ import type { DelayedHead, HaveMessage, PubSubContext } from "./wire.ts";
  */
 const TICK_MS = 100;
 /** A stream that keeps growing is announced after this many ticks, which is once a second. */
-const MAX_TICKS = 10;
+const MAX_WATCH_TICKS = 10;
 /** The first release that takes combined announcements. */
 const FIRST_RELEASE = 10;
 /** An announcement costs little beside a larger batch. */
@@ -204,7 +204,7 @@ export class LazyPush {
     const nextTick = Math.floor((now - this.ticksSince) / TICK_MS) + 1;
     if (watch === undefined) {
       if (this.#streams.topicOf(stream).successor === undefined) return;
-      watch = { head, pausedTick: 0, lastTick: nextTick + MAX_TICKS - 1 };
+      watch = { head, pausedTick: 0, lastTick: nextTick + MAX_WATCH_TICKS - 1 };
       this.watched.set(name.id, watch);
       // Keep the link to the publisher open, so that the exit of its process is noticed immediately.
       const publisher = this.#directPublisher(stream);
