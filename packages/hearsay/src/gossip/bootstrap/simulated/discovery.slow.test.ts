@@ -18,7 +18,12 @@ function troublesOf(node: HearsayNode): HearsayError[] {
 }
 
 /** Ten instances start within a second. Returns the most runs of their job at one time. */
-async function startTogether(seed: number, policy: "all" | "majority", isRegistry = false) {
+async function startTogether(
+  seed: number,
+  policy: "all" | "majority",
+  isRegistry = false,
+  lagMs = 5000,
+) {
   const cluster = new VirtualCluster({ seed, network: { loss: 0.01 } });
   const rng = new Sfc32(seed);
   const addresses = new Map<string, string>();
@@ -29,7 +34,7 @@ async function startTogether(seed: number, policy: "all" | "majority", isRegistr
     isRegistry,
     find: ({ name, address }) => {
       addresses.set(name, address);
-      if (cluster.now() - startedAt >= 5000) return [...addresses.values()];
+      if (cluster.now() - startedAt >= lagMs) return [...addresses.values()];
       const pair = NAMES.indexOf(name) >> 1;
       const partner = [...addresses].filter(([other]) => NAMES.indexOf(other) >> 1 === pair);
       const some = [...addresses.values()].filter(() => rng.below(12) === 0);
@@ -62,11 +67,12 @@ describe("ten instances that start at once, with lists that are empty, partial o
     expect(await startTogether(seed, seed % 8 < 4 ? "all" : "majority")).toMatchObject({ most: 1 });
   });
 
-  // Each is first at once, which this test must notice. In the end they meet, and one run is left.
+  // The lists lag for longer than a new ring waits for a call, so several rings start, which this
+  // test must notice. In the end they meet, and one run is left.
   test.each(seeds(2, 30))(
     "run it several times if a provider falsely claims to be a registry, seed %i",
     async (seed) => {
-      const { most, now } = await startTogether(seed, "all", true);
+      const { most, now } = await startTogether(seed, "all", true, 10_000);
       expect(most).toBeGreaterThan(1);
       expect(now).toBe(1);
     },
