@@ -116,7 +116,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
   private readonly ring: MemberRing;
   private readonly table: DirectoryTable;
   private readonly own: OwnRow;
-  private readonly posts: PacedPosts;
+  private readonly posts = new PacedPosts();
   private readonly missing: MissingRows;
   private readonly newcomers: Newcomers;
   private readonly multicasts: AckedMulticasts<RowChanges, RowVersion, DirectoryContext>;
@@ -145,14 +145,13 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
   private rounds = 0;
 
   constructor({ name, epoch, peers, zoneOf, zonesVersion, degraded }: DirectoryOptions) {
-    const posts = new PacedPosts(peers);
+    const posts = this.posts;
     const ring = new MemberRing(name, peers, zoneOf, degraded);
     const table = new DirectoryTable(ring);
     const own = new OwnRow(name, epoch);
     const missing = new MissingRows(ring, table, posts);
     this.#peers = peers;
     this.#zonesVersion = zonesVersion;
-    this.posts = posts;
     this.ring = ring;
     this.table = table;
     this.own = own;
@@ -321,8 +320,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
 
   /**
    * Ends this node's multicast if it is complete. The next multicast is started from a timer, so
-   * that names that are declared together travel in one multicast. Posts need no timer, unless the
-   * rate limit delays them.
+   * that names that are declared together travel in one multicast.
    */
   #advance(context: DirectoryContext): void {
     const { now, effects } = context;
@@ -334,7 +332,6 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
       effects.signalDirectory({ type: "settled", isFirst: this.isComplete && !wasComplete });
     }
     if (this.own.isDue) this.multicastAt = earlier(this.multicastAt, now);
-    this.posts.flush(context);
   }
 
   #onTimeout(context: DirectoryContext): void {
@@ -359,6 +356,7 @@ export class Directory implements Tenant<DirectoryMessage, DirectoryCommand>, Gr
     this.missing.timeout(context);
     this.newcomers.timeout(now);
     this.#checkNewNeighbours(context);
+    this.posts.timeout(context, (peer) => this.#peers.has(peer));
   }
 
   #renewZones({ effects }: DirectoryContext): void {

@@ -22,7 +22,7 @@ function ringOf(size: number) {
     ring.add(peer);
     return { member: `m${i}`, peer };
   });
-  return { peers, ring, members };
+  return { ring, members };
 }
 
 const rowOf = (member: string) => ({ member, run: 2, version: 2, keys: ["tnews"] });
@@ -45,8 +45,8 @@ test.for([
   { strangers: 1024, isFetched: true },
   { strangers: 1025, isFetched: false },
 ])("early versions of 3,000 partitioned members and $strangers strangers", (given) => {
-  const { peers, ring, members } = ringOf(3000);
-  const missing = new MissingRows(ring, new DirectoryTable(ring), new PacedPosts(peers));
+  const { ring, members } = ringOf(3000);
+  const missing = new MissingRows(ring, new DirectoryTable(ring), new PacedPosts());
   const { member, peer } = members[0]!;
   for (const one of members) ring.remove(one.peer);
   for (const one of members) missing.note(rowOf(one.member), peer, NOW);

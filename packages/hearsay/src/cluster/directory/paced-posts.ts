@@ -4,7 +4,7 @@
  * @module
  */
 import { later, LazyMap, NEVER, LazySet } from "../../core/kernel/index.ts";
-import type { Instant, PeerId, Peers } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { DirectoryContext, DirectoryMessage } from "./wire.ts";
 
 /**
@@ -20,11 +20,6 @@ export class PacedPosts {
   /** The peers whose session buffer is full. A later check repairs what they have missed. */
   readonly full: LazySet<PeerId> = new LazySet();
   private freeAt = -Infinity;
-  readonly #peers: Peers;
-
-  constructor(peers: Peers) {
-    this.#peers = peers;
-  }
 
   /**
    * Queues a message. `peer` must be a member or the sender of the current input. Call `forget`
@@ -42,14 +37,14 @@ export class PacedPosts {
     this.full.delete(peer);
   }
 
-  /** Posts the queued messages, if the rate limit allows it. */
-  flush({ now, effects }: DirectoryContext): void {
+  /** @param exists Returns whether a peer is still in the peer table. */
+  timeout({ now, effects }: DirectoryContext, exists: (peer: PeerId) => boolean): void {
     if (now < this.deadline) return;
     this.deadline = NEVER;
     const since = Math.max(this.freeAt, now - BURST_MS) as Instant;
     this.freeAt = later(since, FRAME_MS * this.waiting.size);
     for (const [peer, messages] of this.waiting) {
-      if (this.#peers.has(peer)) for (const message of messages) effects.post(peer, message);
+      if (exists(peer)) for (const message of messages) effects.post(peer, message);
     }
     this.waiting.clear();
   }
