@@ -6,6 +6,8 @@ import { CLOSING_MS, Ledger } from "./ledger.mjs";
 import { cellsOf } from "./meter.mjs";
 
 const SEEDS = 3;
+/** A larger cluster takes many minutes to start, so its progress is printed. */
+const LONG_START_NODES = 1000;
 /** The work of a round is spread over this many points in time. */
 const BEATS = 10;
 const REQUESTS = 20;
@@ -105,6 +107,8 @@ export class Trial {
       opening.push(...group.map(async (place) => this.#open(await this.#join(place, seeds))));
       if (isBusy) await Promise.all(opening.slice(SEEDS));
       else if (places.length > 0) await this.#stage.sleep(1000);
+      if (size > LONG_START_NODES)
+        console.error(`${size - places.length} of ${size} nodes started`);
     }
     const seconds = await this.#untilWhole("the start", Promise.all(opening));
     this.#isWorking = isBusy;
