@@ -190,6 +190,8 @@ export interface HandOverAnswer extends Message {
   readonly store: string;
   readonly ticket: number;
   readonly state: "searching" | "comparing" | "complete" | "refused" | "full";
+  /** Whether the sender refuses only because its replica is closing, while its node stays. @internal */
+  readonly isTemporary?: boolean | undefined;
 }
 
 /** A hint that precedes the refusal of a hand-over, and names a replica that may accept. */

@@ -25,7 +25,8 @@
  *     08 65 0b [wall, [high, low, …]]          summary    checksums of all shared stores
  *     08 65 0c [store, ticket, high, low]      handOver   the sender is closing its store: does
  *                                                         the receiver have all of its data?
- *     08 65 0d [store, ticket, state]          handOverAnswer
+ *     08 65 0d [store, ticket, state,          handOverAnswer
+ *               isTemporary]
  *     08 65 0e [store, ticket, member]         handOverHint
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison
@@ -316,11 +317,14 @@ const TYPES = [
     high: uint32(),
     low: uint32(),
   }),
-  channelMessage<HandOverAnswer>(ANTI_ENTROPY_CHANNEL, 13, "handOverAnswer", {
-    store: NAME,
-    ticket: TICKET,
-    state: text(16),
-  }),
+  channelMessage<HandOverAnswer>(
+    ANTI_ENTROPY_CHANNEL,
+    13,
+    "handOverAnswer",
+    { store: NAME, ticket: TICKET, state: text(16), isTemporary: optional(bool()) },
+    undefined,
+    1,
+  ),
   channelMessage<HandOverHint>(ANTI_ENTROPY_CHANNEL, 14, "handOverHint", {
     store: NAME,
     ticket: TICKET,

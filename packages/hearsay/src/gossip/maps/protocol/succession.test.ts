@@ -8,6 +8,10 @@ const HINT = { type: "handOverHint", store: "map", ticket: 1, member: "2" } as c
 function handOver(node: ScriptedReplica, id = 1, silentMs = 2000): ScriptedReplica {
   return node.ending().command({ type: "handOver", id, store: "map", silentMs, copyingMs: 5000 });
 }
+function shutDown(node: ScriptedReplica, id = 1): ScriptedReplica {
+  const limits = { silentMs: 2000, copyingMs: 2000, isShutdown: true };
+  return node.ending().command({ type: "handOver", id, store: "map", ...limits });
+}
 function answer(state: "complete" | "refused" | "comparing", ticket = 1) {
   return { type: "handOverAnswer", store: "map", ticket, state } as const;
 }
@@ -120,6 +124,26 @@ describe("a hand-over", () => {
   test("asks a refusing replica again that has reopened the map", () => {
     const node = handOver(writer(1, 2)).receive(1, answer("refused")).run(200);
     expect(node.listed(1, true).receivers("handOver")).toEqual([1, 1, 2]);
+  });
+
+  const CLOSING = { ...answer("refused"), isTemporary: true };
+
+  test("of a node that shuts down asks a member again whose replica was closing", () => {
+    const node = shutDown(writer(1)).receive(1, CLOSING).listed(1, false);
+    expect([node.run(300).receivers("handOver"), outcome(node)]).toEqual([[1, 1], []]);
+    expect(outcome(node.receive(1, answer("complete")))).toMatchObject([DONE]);
+  });
+
+  test("of a node that shuts down asks a member for a spare that closes its replica", () => {
+    const node = shutDown(writer(1)).listed(1, false);
+    expect(node.run(300).receivers("handOver")).toEqual([1, 1]);
+    expect(outcome(node.run(2000))).toMatchObject([LOSS]);
+  });
+
+  test("waits for a closing replica only from the time at which its node shuts down", () => {
+    const node = handOver(writer(1)).receive(1, CLOSING).run(600);
+    expect([node.receivers("handOver"), outcome(node)]).toMatchObject([[1], [DONE]]);
+    expect(shutDown(node, 2).receivers("handOver")).toEqual([1]);
   });
 
   test("waits for a named replica that has not joined yet", () => {
@@ -237,6 +261,18 @@ describe("a successor", () => {
     const { node, states } = askedBy(new ScriptedReplica([1]).open(), "a");
     node[call]();
     expect(states()).toEqual(["comparing", "refused"]);
+  });
+
+  test.for([
+    ["its map ends", (node: ScriptedReplica) => node.ending(), true],
+    ["its map closes", (node: ScriptedReplica) => node.close(), true],
+    ["its node shuts down", (node: ScriptedReplica) => shutDown(node), undefined],
+  ] as const)("says whether a refusal is temporary when %s", ([, end, isTemporary]) => {
+    const { node, ask } = askedBy(new ScriptedReplica([1]).open(), "a");
+    end(node);
+    if (isTemporary === undefined) ask();
+    const last = node.takeSent("handOverAnswer").at(-1);
+    expect([last?.state, last?.isTemporary]).toEqual(["refused", isTemporary]);
   });
 
   test("that lacks the map has 50 ms to open it, and then names another replica", () => {
