@@ -7,7 +7,7 @@ import { skewMs } from "../conditions/clocks.ts";
 import type { Conditions } from "../conditions/conditions.ts";
 import { ruleOf } from "../plan/plan.ts";
 import { describeCall, ms } from "../run/history.ts";
-import type { Call, Instance, SeenError } from "../run/history.ts";
+import type { Call, Fault, History, Instance, SeenError } from "../run/history.ts";
 import type { MakeWorkload } from "../run/workload.ts";
 
 /** Timers fire a little late, and a clock may drift by 8%. */
@@ -120,8 +120,10 @@ export const calls: MakeWorkload = (history, given) => ({
     },
 
     *"calls succeed"() {
+      const untilMs = faultAfterRollbackMs(history);
       for (const call of history.calls) {
         const { by, calledMs, settledMs, error, mayLack } = call;
+        if (calledMs >= untilMs) continue;
         const isOfClose = call.what.startsWith("node.close");
         if (settledMs >= by.endMs && !isOfClose) continue;
         if (!given().isCalm(calledMs, settledMs)) continue;
@@ -150,6 +152,17 @@ export const calls: MakeWorkload = (history, given) => ({
     },
   },
 });
+
+/**
+ * The start of the first fault that only the previous release meets, after a complete rollback.
+ * Crashes do not count, because a restart reads what this release has stored.
+ */
+function faultAfterRollbackMs({ instances, faults }: History): number {
+  const exits = instances.filter((it) => it.release === "current").map((it) => it.exitMs);
+  const rolledBackMs = exits.length === 0 ? Infinity : Math.max(...exits);
+  const isLater = ({ kind, fromMs }: Fault): boolean => kind !== "crash" && fromMs > rolledBackMs;
+  return faults.find(isLater)?.fromMs ?? Infinity;
+}
 
 function isInternal({ code, message }: SeenError): boolean {
   return code === undefined || code === "ERR_INTERNAL" || message.includes("BUG:");
