@@ -56,6 +56,16 @@ const hasNeverJoined: Cause = (given, by, atMs) => {
   return service.kind === "gossip" && atMs < by.readyMs && isRefused && isOnly;
 };
 
+/** Among processes of the previous release, one that closes while all are starting counts as lost. */
+const hasOldPeerClosedEarly: Cause = ({ history }, by, atMs) =>
+  by.release === "previous" &&
+  history.instances.some(
+    ({ release, readyMs, closeMs }) =>
+      release === "previous" &&
+      by.startMs <= closeMs &&
+      closeMs < Math.min(readyMs, by.readyMs, atMs),
+  );
+
 /** What each code of a `trouble` event needs. Workloads judge the codes that belong to one feature. */
 const CAUSES: Readonly<Record<string, Cause>> = {
   ERR_ARBITER: after("store", "offline", ...STALLS),
@@ -74,6 +84,7 @@ const CAUSES: Readonly<Record<string, Cause>> = {
     (!given.isCalm(0, atMs) || given.history.rings.some((it) => it.mayReportLoss(atMs))),
   ERR_SEPARATED: (given, by, atMs) =>
     mayHaveLost(given, by, atMs) ||
+    hasOldPeerClosedEarly(given, by, atMs) ||
     given.lacksSeed(atMs - REPORT_MS, atMs) ||
     given.findsOnlyExited(by, atMs),
   ERR_SNAPSHOT: after("disk"),
@@ -129,6 +140,8 @@ export const calls: MakeWorkload = (history, given) => ({
         if (!given().isCalm(calledMs, settledMs)) continue;
         yield 1;
         if (error === undefined || mayLack?.(calledMs, settledMs)) continue;
+        if (error.code === "ERR_SEPARATED" && hasOldPeerClosedEarly(given(), by, settledMs))
+          continue;
         const text = `${describeCall(call)} failed with ${error.code}: ${error.message}`;
         yield { text, atMs: settledMs, sinceMs: calledMs, by, call };
       }
