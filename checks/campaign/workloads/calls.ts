@@ -78,6 +78,10 @@ const CAUSES: Readonly<Record<string, Cause>> = {
     given.lacksSeed(atMs - REPORT_MS, atMs) ||
     given.findsOnlyExited(by, atMs),
   ERR_LINK_BROKEN: isOfNetwork,
+  // A fixed quorum is too low once the operator runs twice as many instances.
+  ERR_OPTION: ({ history: { service, instances } }, _, atMs) =>
+    service.policy === "quorum" &&
+    instances.filter((it) => it.runs(atMs)).length >= 2 * service.quorum,
   ERR_PATH_STALLED: isOfNetwork,
   ERR_MEMORY_LOST: (given, _, atMs) =>
     ruleOf(given.history.service) !== "database" &&
