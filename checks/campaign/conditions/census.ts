@@ -243,6 +243,7 @@ export class Census implements RingConditions {
   /** When a ring that has lost its quorum must have recovered; `Infinity` if it needs an operator. */
   #recoveredMs(atMs: number): number {
     if (["all", "arbiter", "database"].includes(this.#rule)) return 0;
+    if (this.voters.some((it) => this.#holdsLastVotes(it, atMs))) return Infinity;
     const count = this.#countAt(atMs);
     // An unreachable instance loses its vote only if three other voters remain.
     const earlier = count.steady.length < 3 || this.#rule === "none" ? this.#unreplaced(count) : [];
@@ -253,6 +254,21 @@ export class Census implements RingConditions {
     const isFragile = isStuck || (this.#rule === "quorum" && count.isDisturbed);
     if (!hasChanged && !isFragile && !this.#mayBeQuorum(count, count.vanished.length)) return 0;
     return Math.max(0, ...missing.map((voter) => this.#accountedMs(voter, atMs) + TAKEOVER_MS));
+  }
+
+  /**
+   * The manual: a map waits for the disk of its last voter, if that voter has closed beside
+   * instances that had not opened the map.
+   */
+  #holdsLastVotes({ instance, endMs, goneMs }: Voter, atMs: number): boolean {
+    if (!this.#keepsVotesAtClose || !this.#hasVotesOnDisk || atMs < instance.exitMs) return false;
+    const { instances, interventions } = this.#history;
+    return (
+      !this.voters.some((it) => it.fromMs <= goneMs && goneMs < it.endMs) &&
+      instances.some((it) => it !== instance && it.runs(endMs, goneMs) && goneMs < it.endMs) &&
+      !instances.some((it) => it.machine === instance.machine && it.runs(atMs)) &&
+      !interventions.some((it) => it.member === instance.name && it.atMs <= atMs)
+    );
   }
 
   /** Whether the other voters may not know of a departure. A shutdown that has timed out says so. */
