@@ -13,6 +13,7 @@ test("an asker whose id was released gets no answer, and the other askers do", (
       replicas: { named: () => undefined, of: () => [] },
     } as unknown as AntiEntropyParts,
     { awaitsRows: () => false } as never,
+    { isShuttingDown: false },
   );
   const answered: PeerId[] = [];
   const effects = { notify: () => {}, post: (peer: PeerId) => answered.push(peer) };

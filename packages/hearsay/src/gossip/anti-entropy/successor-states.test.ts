@@ -39,6 +39,7 @@ test.for([
       compare: note("compare"),
     } as never,
     { awaitsRows: () => false, copiesOtherThan: is("copying") } as never,
+    { isShuttingDown: false },
   );
   const post = (_: PeerId, { state }: { state: string }) => log.push(state);
   const context = { now: 0, effects: { post } } as never;
