@@ -28,8 +28,9 @@ test("a node without UDP sends its updates to a memberlist node by a state excha
     peers: "each",
     composition: (node) => ({ streamsOnly: node === "a" }),
     tenants: ({ name }, membership) => {
-      // Like memberlist, b announces no channel.
-      if (name === "b") Object.assign(membership.wire, { capabilities: [] });
+      // Like memberlist, b announces no channel. It needs a copy, because all nodes share one wire.
+      const wire = { ...membership.wire, capabilities: [] };
+      if (name === "b") Object.assign(membership, { wire });
       return [];
     },
   });
