@@ -34,8 +34,9 @@ function secondsUntilTakeOver(ailment: "outgoing loss" | "incoming loss", seed: 
 test.each((["outgoing loss", "incoming loss"] as const).slice(0, sized(1, 2)))(
   "a leader with %s loses its lock before a healthy member gets it, usually within 90 s",
   async (ailment) => {
-    const seeds = Array.from({ length: sized(5, 21) }, (_, i) => i + 1);
-    const times = await Array.fromAsync(seeds, (seed) => secondsUntilTakeOver(ailment, seed));
-    expect(times.toSorted((a, b) => a - b)[seeds.length >> 1]).toBeLessThan(90);
+    const times: number[] = [];
+    for (let seed = 1; seed <= sized(5, 21); seed++)
+      times.push(await secondsUntilTakeOver(ailment, seed));
+    expect(times.toSorted((a, b) => a - b)[times.length >> 1]).toBeLessThan(90);
   },
 );
